@@ -12,14 +12,14 @@ from lessons.agreement.multi_region.messages import (
     PromoteRegion,
     RegionAnswer,
     RegionHealth,
-    RegionRefusal,
     RegionWrite,
 )
 from lessons.agreement.multi_region.study import experiments
 from lessons.agreement.multi_region.study.invariants import confirmed, lost, regions_of
 from lessons.agreement.multi_region.study.real_systems import postgres_failover
 from lessons.agreement.multi_region.study.scenarios import REGIONS, maintenance, staged
-from lessons.node import Client, RequestId
+from lessons.node import Client, ErrorReply, RequestId
+from lessons.node.rpc import UNKNOWN
 from lessons.real import Missing
 from lessons.sim import Simulation, script
 from lessons.trace import Noted
@@ -117,7 +117,7 @@ def test_primary_with_a_slow_clock_cannot_acknowledge_without_replicas() -> None
     sim.apply(script("0 drift_clock east 0.1; 2 cut west east; 2 cut europe east"))
     sim.run(18.0)
     assert node(sim, "east").log.find("x") and node(sim, "post").answers == [
-        RegionRefusal("not confirmed")
+        ErrorReply(UNKNOWN, "not confirmed", retriable=True)
     ]
 
 
@@ -136,7 +136,7 @@ def test_paused_primary_rejects_writes_after_its_lease_expires() -> None:
         7.1,
         [(2.1, "east", RegionWrite("x", "late", RequestId("s", 1), (0, 0)))],
     )
-    assert node(sim, "post").answers == [RegionRefusal("not primary")]
+    assert node(sim, "post").answers == [ErrorReply("not_primary", retriable=True)]
 
 
 def test_failover_without_a_quorum_needs_an_operator() -> None:
@@ -170,8 +170,8 @@ def test_planned_switchover_loses_nothing_and_is_idempotent() -> None:
     orders = [(3.0, "west", PromoteRegion(1)), (6.0, "europe", PromoteRegion(1))]
     sim = ran("", 8.0, orders, sync_replicas=0, lag=5.0, does={"pace": 0.2, "end": 5.0})
     assert primary(sim) == "west 2" and len(confirmed(sim)) > 5 and not lost(sim)
-    assert node(sim, "post").answers[1] == RegionRefusal(
-        "epoch is 1: it must be the latest", final=True
+    assert node(sim, "post").answers[1] == ErrorReply(
+        "promotion_refused", "epoch is 1: it must be the latest"
     )
 
 
@@ -228,7 +228,7 @@ def test_config_with_wrong_types_is_rejected(bad: Any) -> None:
 
 def test_promotion_with_an_invalid_epoch_is_rejected() -> None:
     sim = ran("", 3.0, [(2.0, "west", PromoteRegion(-1))])
-    assert node(sim, "post").answers[0].final and primary(sim) == "east 1"
+    assert not node(sim, "post").answers[0].retriable and primary(sim) == "east 1"
 
 
 def test_session_is_unaffected_by_lost_writes_that_it_never_saw() -> None:
@@ -249,7 +249,7 @@ def test_different_write_with_a_used_request_id_is_refused() -> None:
         ],
     )
     first, second = node(sim, "post").answers
-    assert first.entry.key == "a" and "already used" in second.reason
+    assert first.entry.key == "a" and "already used" in second.detail
 
 
 def test_lost_writes_are_kept_until_an_operator_settles_them() -> None:
@@ -296,7 +296,7 @@ def test_duplicate_write_is_applied_once_and_oversized_write_is_rejected() -> No
         ran("", 3.0, [(2.0, "east", write) for write in writes]), "post"
     ).answers
     assert again == RegionAnswer(RegionEntry(1, 2, "x", "1", RequestId("a", 1)), (1, 3))
-    assert long.final and "value" in long.reason
+    assert not long.retriable and "value" in long.detail
 
 
 def test_measurements_match_the_formulas() -> None:

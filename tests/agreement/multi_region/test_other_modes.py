@@ -102,7 +102,7 @@ def test_manual_copy_transfers_one_prefix_and_reports_progress() -> None:
     sim = everywhere([*edits, *orders], plan=SyncPlan())
     assert sorted(node(sim, "west").store.records) == ["orders/1", "orders/2"]
     assert (
-        "'mars'" in node(sim, "post").answers[-2].reason
+        "'mars'" in node(sim, "post").answers[-2].detail
         and node(sim, "post").answers[-1] == orders[-1][2]
     )
     assert any(each.text == "copies orders/" for each in sim.trace.only(Noted))

@@ -4,8 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Mapping
 
-from lessons.agreement.multi_region.messages import RegionRefusal
-from lessons.node import TimedOut, message
+from lessons.node import ErrorReply, TimedOut, message
+from lessons.node.rpc import UNKNOWN
 from lessons.node.validation import require
 from lessons.replication.data_sync import Device, Resolver, SyncPlan
 from lessons.replication.data_sync.session import SyncSession
@@ -72,13 +72,13 @@ class ActiveRegion(Device):
 
     async def on_copy_kind(self, operator: str, order: CopyKind) -> None:
         """Run a manual copy. If it fails, repeating the request resumes it."""
-        if order.source not in self.peers or order.source in self.busy:
-            self.reply(
-                RegionRefusal(
-                    f"source is {order.source!r}: it must be a region that is not "
-                    "being copied already"
-                )
-            )
+        if order.source not in self.peers:
+            detail = f"source is {order.source!r}: it must be another region"
+            self.reply(ErrorReply("invalid_argument", detail))
+            return
+        if order.source in self.busy:
+            detail = f"a copy from {order.source} is already running"
+            self.reply(ErrorReply("busy", detail, retriable=True))
             return
         self.busy.add(order.source)
         try:
@@ -90,7 +90,8 @@ class ActiveRegion(Device):
             )
             self.reply(order)
         except (TimedOut, ValueError) as error:
-            self.reply(RegionRefusal(str(error)))
+            # Some records may have been copied already.
+            self.reply(ErrorReply(UNKNOWN, str(error), retriable=True))
         finally:
             self.busy.discard(order.source)
 

@@ -4,9 +4,10 @@ from __future__ import annotations
 
 from lessons.agreement.multi_region.failover import gather_replies
 from lessons.agreement.multi_region.log import check_texts
-from lessons.agreement.multi_region.messages import RegionRefusal, check_names
+from lessons.agreement.multi_region.messages import check_names
 from lessons.agreement.transactions import Inbox
-from lessons.node import DiskFull, Node, message
+from lessons.node import DiskFull, ErrorReply, Node, message
+from lessons.node.rpc import error_reply
 from lessons.node.validation import require, seconds
 
 # Maximum number of unacknowledged versions of a key.
@@ -99,7 +100,7 @@ class ChainRegion(Node):
                 "one with fewer writes under way",
             )
         except ValueError as error:
-            self.reply(RegionRefusal(str(error)))
+            self.reply(error_reply(error))
             return
         if not self.inbox.first_time(write.id):
             return
@@ -111,7 +112,7 @@ class ChainRegion(Node):
             self.disk.sync()
             self.keep(version, clean=False)
         except DiskFull:
-            self.reply(RegionRefusal("the disk is full; retry with a new ID"))
+            self.reply(ErrorReply("disk_full", "repeat the write with a new ID"))
             return
         await self.push(version)
         self.reply(version)
@@ -149,7 +150,7 @@ class ChainRegion(Node):
         try:
             check_texts(key=read.key)
         except ValueError as error:
-            self.reply(RegionRefusal(str(error), final=True))
+            self.reply(error_reply(error))
             return
         clean, *dirty = self.versions(read.key)
         tail = self.chain[-1]
@@ -158,4 +159,4 @@ class ChainRegion(Node):
             if dirty
             else {tail: clean}
         )
-        self.reply(answers.get(tail, RegionRefusal("the tail does not answer")))
+        self.reply(answers.get(tail, ErrorReply("tail_unreachable", retriable=True)))

@@ -13,7 +13,6 @@ from lessons.agreement.multi_region.messages import (
     LogBatch,
     PromoteRegion,
     RegionHealth,
-    RegionRefusal,
     RegionReport,
     StepDown,
 )
@@ -33,7 +32,8 @@ from lessons.agreement.multi_region.routing import (
     RegionState,
 )
 from lessons.agreement.replicated_kv import BadCommand, OutcomeUnknown, Rejected
-from lessons.node import DiskFull, Node, TimedOut
+from lessons.node import DiskFull, ErrorReply, Node, TimedOut
+from lessons.node.rpc import UNKNOWN
 
 
 async def gather_replies(
@@ -242,11 +242,13 @@ class RegionNode(RegionPrimary):
                     raise Rejected(f"epoch is {order.epoch}: it must be the latest")
                 self.broadcast(StepDown(order.epoch), self.others)
             done = await self.wait_for(lambda: self.accepting, 2 * self.rules.lease)
-            self.reply(self.report() if done else RegionRefusal("not primary yet"))
-        except (Rejected, OutcomeUnknown, BadCommand) as error:
-            self.reply(
-                RegionRefusal(str(error), final=not isinstance(error, OutcomeUnknown))
-            )
+            if not done:
+                raise OutcomeUnknown("not primary yet")
+            self.reply(self.report())
+        except OutcomeUnknown as error:
+            self.reply(ErrorReply(UNKNOWN, str(error), retriable=True))
+        except (Rejected, BadCommand) as error:
+            self.reply(ErrorReply("promotion_refused", str(error)))
 
     def on_step_down(self, transfer_target: str, leave: StepDown) -> None:
         """Stop accepting writes. ``campaign`` then releases the lease."""

@@ -15,11 +15,10 @@ from lessons.agreement.multi_region.messages import (
     PositionGone,
     RegionAnswer,
     RegionRead,
-    RegionRefusal,
 )
 from lessons.agreement.multi_region.primary_lease import RegionConfig
 from lessons.agreement.replicated_kv import KVClient
-from lessons.node import Condition, DiskFull, batches
+from lessons.node import Condition, DiskFull, ErrorReply, batches
 from lessons.node.validation import require
 
 # Further requests are answered without waiting.
@@ -167,7 +166,7 @@ class RegionFollower(KVClient):
         _, index = position
         for _ in range(PAGE_ATTEMPTS):
             page = await self.attempt(source, FetchLogPage(epoch, index), self.timeout)
-            if self.epoch != epoch or isinstance(page, RegionRefusal):
+            if self.epoch != epoch or isinstance(page, ErrorReply):
                 break
             if isinstance(page, LogBatch) and page.entries:
                 return page
@@ -178,7 +177,7 @@ class RegionFollower(KVClient):
         if fetch.epoch == self.epoch:
             self.reply(self.page(fetch.after))
         else:
-            self.reply(RegionRefusal("the epoch has changed"))
+            self.reply(ErrorReply("wrong_epoch"))
 
     def page(self, after: int) -> LogBatch:
         """Return a page of a full copy."""
@@ -230,10 +229,10 @@ class RegionFollower(KVClient):
         seen = max(read.position, entry.position) if entry else read.position
         self.reply(self.objection(read.position) or RegionAnswer(entry, seen))
 
-    def objection(self, position: Position) -> RegionRefusal | PositionGone | None:
+    def objection(self, position: Position) -> ErrorReply | PositionGone | None:
         """Return the reason why a session at ``position`` cannot be served, or None."""
         if self.log.last < position:
-            return RegionRefusal("behind")
+            return ErrorReply("behind", retriable=True)
         return None if self.log.has(position) else PositionGone(self.log.last)
 
     async def wait_for(self, holds: Callable[[], bool], seconds: float) -> bool:

@@ -48,14 +48,6 @@ class RegionAnswer:
 
 
 @message
-class RegionRefusal:
-    """A refusal. Unless it is ``final``, the request may be retried."""
-
-    reason: str
-    final: bool = False
-
-
-@message
 class PositionGone:
     """A failover lost something that the session saw. It resumes at ``position``."""
 

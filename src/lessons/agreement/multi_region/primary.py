@@ -16,12 +16,12 @@ from lessons.agreement.multi_region.messages import (
     FetchRegionLog,
     PositionGone,
     RegionAnswer,
-    RegionRefusal,
     RegionWrite,
 )
-from lessons.node import DiskFull, RequestId, Timer
+from lessons.node import DiskFull, ErrorReply, RequestId, Timer
+from lessons.node.rpc import UNKNOWN, error_reply
 
-NOT_PRIMARY = RegionRefusal("not primary")
+NOT_PRIMARY = ErrorReply("not_primary", retriable=True)
 
 
 class RegionPrimary(RegionFollower):
@@ -86,14 +86,14 @@ class RegionPrimary(RegionFollower):
         if await self.wait_for(lambda: self.is_replicated(position), 2 * self.timeout):
             self.reply(RegionAnswer(outcome, position))
         else:
-            self.reply(RegionRefusal("not confirmed"))
+            self.reply(ErrorReply(UNKNOWN, "not confirmed", retriable=True))
 
-    def execute(self, write: RegionWrite) -> RegionEntry | RegionRefusal | PositionGone:
+    def execute(self, write: RegionWrite) -> RegionEntry | ErrorReply | PositionGone:
         """Return the write's entry, which is appended only once, or a refusal."""
         try:
             check_texts(key=write.key, value=write.value, session=write.id.session)
         except ValueError as error:
-            return RegionRefusal(str(error), final=True)
+            return error_reply(error)
         if not self.accepting:
             return NOT_PRIMARY
         if objection := self.objection(write.position):
@@ -107,12 +107,13 @@ class RegionPrimary(RegionFollower):
                 write.value,
             ):
                 return latest
-            return RegionRefusal("the session has already used this request ID")
+            detail = "the session has already used this request ID"
+            return ErrorReply(UNKNOWN, detail, retriable=True)
         try:
             return self.add_entry(write.key, write.value, write.id)
         except DiskFull:
             self.note_full_disk()
-            return RegionRefusal("the disk is full")
+            return ErrorReply("disk_full", retriable=True)
 
     def is_replicated(self, position: Position) -> bool:
         """Return whether enough followers acknowledged a position in our epoch."""

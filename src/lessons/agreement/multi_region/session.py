@@ -15,7 +15,6 @@ from lessons.agreement.multi_region.messages import (
     PromoteRegion,
     RegionAnswer,
     RegionRead,
-    RegionRefusal,
     RegionReport,
     RegionWrite,
 )
@@ -29,7 +28,8 @@ from lessons.agreement.multi_region.routing import (
     UserOrigin,
 )
 from lessons.agreement.replicated_kv import OutcomeUnknown, Rejected
-from lessons.node import LessonsError, Node, RequestId, TimedOut
+from lessons.node import ErrorReply, LessonsError, Node, RequestId, TimedOut
+from lessons.node.rpc import UNKNOWN
 from lessons.node.validation import LARGEST, LEAST, check_seconds, in_range, require
 
 SERVICE = "log"
@@ -143,8 +143,8 @@ class RegionSession:
                     raise HistoryLost(
                         f"entry {index} of epoch {epoch} did not survive a failover"
                     )
-                case RegionRefusal(reason, final=True):
-                    raise Rejected(reason)
+                case ErrorReply(detail=detail, retriable=False):
+                    raise Rejected(detail)
             await self.node.sleep(self.rules.timeout / 2)
             await self.survey()
             affinity = self.directory.primary
@@ -211,11 +211,9 @@ class RegionSession:
         answers = await gather_replies(
             self.node, [name], PromoteRegion(epoch, accept_loss), 4 * self.rules.lease
         )
-        answer = answers.get(name, RegionRefusal(f"{name} does not answer"))
-        if isinstance(answer, RegionRefusal):
-            raise (
-                Rejected(answer.reason)
-                if answer.final
-                else OutcomeUnknown(answer.reason)
-            )
+        answer = answers.get(name, ErrorReply(UNKNOWN, f"{name} does not answer"))
+        if isinstance(answer, ErrorReply):
+            if answer.code == UNKNOWN:
+                raise OutcomeUnknown(answer.detail)
+            raise Rejected(answer.detail)
         self.directory.set_primary(name)

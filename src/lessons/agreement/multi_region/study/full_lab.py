@@ -10,6 +10,7 @@ from lessons.agreement.multi_region.study import naive
 from lessons.agreement.multi_region.study.scenarios import HOMES, staged
 from lessons.agreement.multi_region.study.view import SHOWN, client, says
 from lessons.lab import BooleanField, Choice, IntegerField, Lab, Number
+from lessons.node import ErrorReply
 from lessons.sim import Simulation, script
 from lessons.trace import Changed, Operation
 from lessons.viz import Style
@@ -27,7 +28,7 @@ LABELS: dict[type, str] = {
     messages.RegionWrite: "write",
     messages.RegionRead: "read",
     messages.RegionAnswer: "result",
-    messages.RegionRefusal: "refused",
+    ErrorReply: "refused",
     messages.PositionGone: "history lost",
     messages.FetchRegionLog: "fetch",
     messages.FetchLogPage: "fetch",
