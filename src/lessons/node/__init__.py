@@ -71,6 +71,7 @@ from lessons.node.paging import (
     split_chunks,
 )
 from lessons.node.plain_data import deep_copy, encode, render, strict_equal
+from lessons.node.retention import RetentionClock
 from lessons.node.retry import RetryPolicy, backoff
 from lessons.node.rpc import (
     ErrorReply,
@@ -130,6 +131,7 @@ __all__ = [
     "Request",
     "RequestId",
     "RequestIds",
+    "RetentionClock",
     "RetryPolicy",
     "RpcClient",
     "RpcError",
