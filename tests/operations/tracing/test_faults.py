@@ -109,12 +109,13 @@ def test_spans_that_a_full_disk_rejects_are_not_counted_as_sent():
 def test_collector_that_restarts_often_still_deletes_old_traces():
     sim, tracer, _ = world()  # Retention is 5,000 seconds.
     tracer.span("order").end()
-    for time in (3000.0, 6000.0):
+    # Each restart loses the running time since the clock was last saved.
+    for time in (3000.0, 6000.0, 9000.0):
         sim.run(time)
         assert kept(sim)
         for collector in COLLECTORS:
             sim.faults.restart(collector)
-    sim.run(6001.0)
+    sim.run(9001.0)
     assert not kept(sim)
 
 
@@ -140,3 +141,21 @@ def test_abandoned_span_passes_its_trigger_on_to_a_later_callee():
     abandoned.add_peer("db")
     sim.run(1.0)
     assert abandoned.context.trace_id in sim.node("db").tracer.ring.wanted
+
+
+def test_restart_with_a_clock_that_is_ahead_does_not_shorten_retention():
+    span = SpanRecord("1" * 32, "a" * 16, "", "order", 100, 200)
+
+    class Service(Client):
+        async def session(self):
+            await self.call("collector", SpanBatch((span,)))
+
+    sim = Simulation(1)
+    sim.add("collector", TraceCollector)
+    sim.add("service", Service)
+    sim.at(DAY).step_clock("collector", 365 * DAY)
+    sim.at(2 * DAY).restart("collector")
+    sim.run(7 * DAY)
+    assert sim.node("collector").store.spans(span.trace_id)
+    sim.run(7.1 * DAY)
+    assert not sim.node("collector").store.spans(span.trace_id)

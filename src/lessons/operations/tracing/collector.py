@@ -2,16 +2,16 @@
 
 from __future__ import annotations
 
-import sys
-from collections import Counter, OrderedDict, deque
+from collections import Counter, OrderedDict
 from collections.abc import Iterable, Sequence
 from dataclasses import dataclass, replace
-from math import ceil, inf
+from math import inf
 
 from lessons.node import (
     DiskFull,
     Node,
     Page,
+    RetentionClock,
     RetryPolicy,
     RpcClient,
     Unavailable,
@@ -78,9 +78,8 @@ class TraceCollector(Node):
 
     Args:
         tail: The tail-sampling policy, or None to keep every span.
-        retention: The seconds for which a trace is kept. A jump of the clock does not
-            shorten this time, unless the collector also restarts: it cannot then tell
-            the jump from a long outage.
+        retention: The seconds for which a trace is kept. A clock jump or an outage can
+            prolong this time, but does not shorten it.
 
     Attributes:
         counts: How often each limit was reached.
@@ -106,10 +105,7 @@ class TraceCollector(Node):
         self.counts: Counter[str] = Counter()
         self.buffered_count = 0
         interval = min(HOUR, max(1.0, self.retention))
-        # Samples of the time of day minus the monotonic time, which cover the last
-        # retention period. They differ if the time of day has jumped.
-        samples = ceil(self.retention / interval) + 2
-        self.clock_offsets: deque[float] = deque(maxlen=min(samples, sys.maxsize))
+        self.retention_clock = RetentionClock(self, grace=self.retention)
         self.every(interval, self.expire_old)
         # Otherwise a collector that restarts every hour would never delete anything.
         self.expire_old()
@@ -214,10 +210,10 @@ class TraceCollector(Node):
         kept = [
             replace(span, threshold=max(span.threshold, threshold)) for span in spans
         ]
-        # A clock that has just jumped back must not make new traces look old.
-        received = max(self.now, self.monotonic + self.clock_offsets[-1])
+        # Detect a backward jump, whose correction would make these spans look old.
+        self.retention_clock.lag()
         try:
-            self.store.add(kept, received=round(received * 1e6))
+            self.store.add(kept, received=round(self.now * 1e6))
         except DiskFull:
             self.counts["disk full"] += len(kept)
             return False
@@ -226,11 +222,9 @@ class TraceCollector(Node):
     def expire_old(self) -> None:
         """Delete the traces that are past retention, and reset the route counts."""
         self.routes.clear()
-        self.clock_offsets.append(self.now - self.monotonic)
-        # Believe a forward jump only after it has lasted for a retention period.
-        now = self.monotonic + min(self.clock_offsets)
+        cutoff = self.retention_clock.now - self.retention
         try:
-            self.store.expire(round((now - self.retention) * 1e6))
+            self.store.expire(round(cutoff * 1e6))
         except DiskFull:
             self.counts["expiry failed"] += 1
 
