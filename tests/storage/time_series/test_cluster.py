@@ -306,3 +306,17 @@ def test_rolling_restarts_in_the_lab_lose_buffered_samples(design) -> None:
     sim.apply(OPENING)
     sim.apply(script("77 restart n1; 80 restart n2; 83 restart n3; 86 host read"))
     assert bool(sim.run(89.0).violation) is (design is BufferedWrites)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_does_not_expire_samples(restart: bool) -> None:
+    async def session(node, client) -> None:
+        await client.write_many([(M, 0, 1)])
+        for _ in ("during the jump", "after its correction"):
+            await node.sleep(15)
+            assert await client.query("sum(m)", 0) == {(): 1}
+
+    faults = "2 step_clock n1 9000000; 20 step_clock n1 -9000000"
+    if restart:
+        faults += "; 3 restart n1"
+    run(session, servers=("n1",), faults=faults)

@@ -161,7 +161,7 @@ class SeriesStore(SeriesStorage):
 
     def _horizon(self, labels: Labels) -> int:
         """Return the oldest timestamp that is neither expired nor in a rollup."""
-        cutoff, _ = self.catalog.policy(labels).cutoffs(self.now)
+        cutoff, _ = self.catalog.policy(labels).cutoffs(self.retention_time)
         return max(
             [
                 cutoff,
@@ -229,14 +229,14 @@ class SeriesStore(SeriesStorage):
 
     def retained(self, labels: Labels, start: int, end: int) -> Samples:
         """Return the unexpired samples of a series in a time range."""
-        cutoff, _ = self.catalog.policy(labels).cutoffs(self.now)
+        cutoff, _ = self.catalog.policy(labels).cutoffs(self.retention_time)
         return self.read(labels, max(start, cutoff), end)
 
     def history(
         self, labels: Labels, start: int, end: int
     ) -> tuple[list[Rollup], Samples]:
         """Return a series' rollups, and the samples that are not yet rolled up."""
-        _, cutoff = self.catalog.policy(labels).cutoffs(self.now)
+        _, cutoff = self.catalog.policy(labels).cutoffs(self.retention_time)
         start = max(start, cutoff)
         return self.rollups(labels, start, end), self.read(labels, start, end)
 

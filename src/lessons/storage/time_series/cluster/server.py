@@ -14,6 +14,7 @@ from lessons.node import (
     Page,
     Rejected,
     Request,
+    RetentionClock,
     RetryPolicy,
     RpcClient,
     Unavailable,
@@ -75,6 +76,8 @@ class SeriesServer(Node):
     """
 
     store_class: ClassVar[type[SeriesStore]] = SeriesStore
+    #: Seconds for which retention ignores an outage or a forward jump of the clock.
+    clock_grace: ClassVar[float] = 7 * 86_400.0
 
     def __init__(
         self,
@@ -106,6 +109,7 @@ class SeriesServer(Node):
     def start(self) -> None:
         """Recover the store, and start anti-entropy."""
         self.store = self.store_class(self.disk, self.options)
+        self.retention_clock = RetentionClock(self, grace=self.clock_grace)
         self.metadata = ClusterMetadata(self.store)
         # The metadata that each peer has acknowledged.
         self.shared_metadata: dict[str, set[MetadataEntry]] = {}
@@ -116,7 +120,7 @@ class SeriesServer(Node):
         try:
             if self.retention and not self.metadata.retention(""):
                 self.store.catalog.set_policy(DEFAULT, self.retention)
-            self.store.advance(self.now)
+            self.store.advance(self.now, self.retention_clock.lag())
         except DiskFull as error:
             self.note(f"compaction is postponed: {error}")
 

@@ -9,7 +9,7 @@ from contextlib import contextmanager
 from functools import partial
 from typing import Any
 
-from lessons.node import Corrupt, Disk, DiskFull, require
+from lessons.node import Corrupt, Disk, DiskFull, check_seconds, require
 from lessons.node.compact_json import compact
 from lessons.storage.storage_engine import WriteAheadLog
 from lessons.storage.time_series.codec.packing import pack, unpack
@@ -55,6 +55,7 @@ class SeriesStorage:
         self.span = millis("span", self.options.span)
         # In milliseconds. The time is unknown until the first call of advance.
         self.now = -FOREVER
+        self.retention_time = -FOREVER
         self.boundary = -FOREVER
         self.recover()
 
@@ -167,13 +168,16 @@ class SeriesStorage:
 
     # The clock
 
-    def advance(self, now: float) -> None:
+    def advance(self, now: float, lag: float = 0.0) -> None:
         """Set the current time, in seconds since 1970, and compact if that is due.
 
         Until the first call, no sample is too old or too new, and all stay in memory.
-        After DiskFull, the next call tries again.
+        After DiskFull, the next call tries again. Retention runs ``lag`` seconds behind
+        ``now`` (see ``RetentionClock``).
         """
+        check_seconds("lag", lag, minimum=0.0)
         self.now = millis("now", now, -FOREVER / 1000)
+        self.retention_time = self.now - round(1000 * lag)
         boundary, _ = partition(self.now - round(1000 * self.options.late), self.span)
         if boundary != self.boundary:
             self._expire()
@@ -183,7 +187,9 @@ class SeriesStorage:
     def _expire(self) -> None:
         """Drop expired blocks first, to free the space that compaction needs."""
         live = [
-            block for block in self.blocks if not expired(block, self.catalog, self.now)
+            block
+            for block in self.blocks
+            if not expired(block, self.catalog, self.retention_time)
         ]
         if live != self.blocks:
             with self.checkpointed():
@@ -194,7 +200,7 @@ class SeriesStorage:
         due = {
             bounds: each
             for bounds, each in homes.items()
-            if not each.settled(self.catalog, self.now)
+            if not each.settled(self.catalog, self.retention_time)
         }
         if not due:
             return
@@ -203,7 +209,7 @@ class SeriesStorage:
                 self.blocks = [
                     block for block in self.blocks if block not in sources.blocks
                 ]
-                raw, rolled = sources.contents(self.catalog, self.now, end)
+                raw, rolled = sources.contents(self.catalog, self.retention_time, end)
                 if raw or rolled:
                     self.written += 1
                     file = f"{BLOCK}{self.written}"

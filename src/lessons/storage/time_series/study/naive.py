@@ -46,9 +46,9 @@ class BufferedWrites(SeriesStore):
 class DropsSeriesRecord(SeriesStore):
     """Keeps the id of an idle series in memory, but omits it from the checkpoint."""
 
-    def advance(self, now: float) -> None:
+    def advance(self, now: float, lag: float = 0.0) -> None:
         ids = dict(self.head.ids)
-        super().advance(now)
+        super().advance(now, lag)
         for labels, id in ids.items():
             if labels not in self.head.ids:
                 self.head.create(id, labels)

@@ -57,6 +57,12 @@ def scripted(
     return sim
 
 
+class ShortGraceServer(SeriesServer):
+    """Counts an outage soon enough for a run to see samples expire after it."""
+
+    clock_grace = 1.0
+
+
 def three_replicas(seed: int) -> Simulation:
     """Return three servers with short blocks, on an unreliable network."""
     network = Link(LogNormal(0.003, 0.5), loss=0.05, duplicate=0.02)
@@ -68,7 +74,7 @@ def three_replicas(seed: int) -> Simulation:
     )
     sim.add(
         THREE,
-        SeriesServer,
+        ShortGraceServer,
         servers=THREE,
         options=SeriesOptions(span=2.0, late=0.6),
         period=1.5,
