@@ -28,6 +28,7 @@ from lessons.operations.monitoring.alerting.receivers import chat
 from lessons.operations.monitoring.messages import (
     ChangeRules,
     ConfigureAlerting,
+    CreateSilence,
     ListAlerts,
     ListLabels,
     ListSeries,
@@ -326,3 +327,30 @@ def test_monitor_with_a_full_disk_pages_once_and_resolves_despite_a_restart():
     assert sim.node("alice").last == "[FIRING] MonitorStorageFailing monitor"
     sim.run(500.0)
     assert [firing for _, firing in sim.node("alice").received()] == [True, False]
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_does_not_expire_samples(restart):
+    sim = scripted()
+    sim.at(50.0).step_clock("monitor", 365 * 86_400)
+    if restart:
+        sim.at(50.0).restart("monitor")
+    sim.run(90.0)
+    assert sim.node("monitor").store.fetch((), 0, 50_000)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_does_not_delete_a_silence(restart):
+    class Alice(Client):
+        async def session(self):
+            silence = Silence("x", 'instance="b"', 0, 9999, "alice", "repairs")
+            await self.call("s1", CreateSilence(silence))
+
+    sim = Simulation(1)
+    sim.add("s1", AlertManager, config=CONFIG)
+    sim.add("alice", Alice)
+    sim.at(2.0).step_clock("s1", 365 * 86_400)
+    if restart:
+        sim.at(2.0).restart("s1")
+    sim.run(100.0)
+    assert sim.node("s1").cluster_state.silences

@@ -11,6 +11,7 @@ from lessons.node import (
     DiskFull,
     Node,
     Rejected,
+    RetentionClock,
     RetryPolicy,
     RpcClient,
     RpcError,
@@ -115,6 +116,7 @@ class AlertDispatcher(Node):
 
     def start(self) -> None:
         self.cluster_state = AlertClusterState(self.disk)
+        self.retention_clock = RetentionClock(self, grace=self.options.retention)
         self.other_replicas = {
             name: TimeoutDetector(3 * self.options.gossip)
             for name in self.cluster
@@ -190,7 +192,7 @@ class AlertDispatcher(Node):
         else:
             self.rounds_with_all_replicas = 0
         if not detectors or self.rounds_with_all_replicas > CATCH_UP_ROUNDS:
-            horizon = self.now - self.options.retention
+            horizon = self.retention_clock.now - self.options.retention
             self.cluster_state.prune(horizon, keep=set().union(*self.groups.values()))
 
     def _spread(self, entries: tuple[StateEntry, ...]) -> None:

@@ -12,6 +12,7 @@ from lessons.node import (
     ErrorReply,
     Node,
     Page,
+    RetentionClock,
     TimedOut,
     batches,
     check_seconds,
@@ -136,6 +137,7 @@ class Monitor(Node):
 
     def start(self) -> None:
         self.store = self.store_class(self.disk)
+        self.retention_clock = RetentionClock(self)
         self.engine = self.engine_class(self.store, self.rules)
         self.dashboards = DashboardStore(self.disk)
         self.dedup = Deduplicator(self.disk)
@@ -168,7 +170,7 @@ class Monitor(Node):
         self.clock_offset = self.now - self.monotonic
         self.gaps = self._note_round()
         try:
-            self.store.advance(self.now)
+            self.store.advance(self.now, self.retention_clock.lag())
             self.discover()
         except DiskFull as error:
             self.scraper.write_errors["the round"] = str(error)
