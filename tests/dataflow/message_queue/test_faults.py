@@ -180,3 +180,26 @@ def test_records_that_are_deleted_too_early_are_not_excused_as_expired(monkeypat
     sim = trial(0, users=("alice",), nemesis=None, short_retention=True)
     sim.run(3.0)
     assert "OnlyOldRecordsExpire" in str(sim.violation)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_expires_no_record_or_producer(monkeypatch, restart):
+    class Shop(Client):
+        async def session(self):
+            await self.sleep(1.5)
+            producer = Producer(self, ("b1",))
+            await producer.brokers.create_topic(
+                "orders", replication_factor=1, segment_bytes=1
+            )
+            for value in (b"tea", b"jam", b"oil"):
+                await producer.send("orders", value)
+
+    monkeypatch.setattr(Broker, "cleanup_interval", 0.5)
+    sim = make_cluster(("b1",), Shop)
+    sim.at(4.0).step_clock("b1", 365 * 86_400)
+    if restart:
+        sim.at(4.0).restart("b1")
+    sim.run(9.0)
+    log = sim.node("b1").partitions["orders", 0]
+    assert (log.start, log.end) == (0, 3)
+    assert log.producers.known

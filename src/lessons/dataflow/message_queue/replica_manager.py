@@ -43,7 +43,7 @@ from lessons.dataflow.message_queue.topics import (
     TopicPartition,
     topic_of,
 )
-from lessons.node import DiskFull, Task, check_seconds
+from lessons.node import DiskFull, RetentionClock, Task, check_seconds
 
 ROOT = "queue/"
 BROKERS = f"{ROOT}brokers/"
@@ -99,6 +99,8 @@ class ReplicaManager(KVClient):
         self.claimed: dict[TopicPartition, int] = {}
         # Proposed changes whose outcome is not yet known.
         self.pending: dict[str, Topic] = {}
+        # A shorter grace period would let a clock jump expire active producers.
+        self.retention_clock = RetentionClock(self, self.producer_expiry_ms / 1000)
         self.every(self.lag / 3, self.propose)
         self.every(self.cleanup_interval, self.clean)
         super().start()
@@ -376,7 +378,7 @@ class ReplicaManager(KVClient):
             # A damaged log must be repaired first, and compaction needs free space.
             with suppress(RetriableError, DiskFull):
                 replica.clean(
-                    int(1000 * self.now),
+                    int(1000 * self.retention_clock.now),
                     self.producer_expiry_ms,
                     keep_tombstones=bool(lagging),
                 )
