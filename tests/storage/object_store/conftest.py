@@ -29,8 +29,11 @@ class Docs(SimulatedStore):
         return raised.value.code
 
     def heal(self, rounds: int = 1, after_days: int = 0) -> None:
-        for node in ("gateway", "repair") if after_days else ():
-            self.sim.faults.step_clock(node, after_days * 86_400)
+        if after_days:
+            # This jump stands for days that really pass, so it must count at once.
+            self.sim.node("repair").retention_clock.grace = 0.0
+            for node in ("gateway", "repair"):
+                self.sim.faults.step_clock(node, after_days * 86_400)
         self.sim.run(
             self.sim.now + rounds * self.sim.node("repair").settings.period + 60
         )

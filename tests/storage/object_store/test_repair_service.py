@@ -336,3 +336,18 @@ def test_lab_tasks_can_be_completed(design: Any, events: str, got: str) -> None:
         script(f"0.01 alice bucket; 0.1 alice put report v1; {events}; 12 alice get")
     )
     assert sim.run(13.0).history()[-1].value == got
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_expires_no_object_or_upload(new: Any, restart: bool) -> None:
+    store = new()
+    store.do("put_bucket_lifecycle_configuration", rules=rules(Expiration={"Days": 20}))
+    store.do("put_object", "log", body=BODY)
+    store.do("create_multipart_upload", "video")
+    sim = store.sim
+    sim.at(sim.now).step_clock("repair", 365 * 86_400)
+    if restart:
+        sim.at(sim.now).restart("repair")
+    store.heal(2)
+    assert store.do("list_object_versions")["versions"]
+    assert store.do("list_multipart_uploads")["uploads"]

@@ -7,7 +7,7 @@ from collections.abc import Awaitable
 from dataclasses import replace
 from functools import lru_cache
 
-from lessons.node import batches
+from lessons.node import RetentionClock, batches
 from lessons.storage.object_store.data.blobs import written_before
 from lessons.storage.object_store.data.fragments import PAGE, DeleteFragments, inventory
 from lessons.storage.object_store.data.placement import DiskMap
@@ -64,15 +64,24 @@ async def forget_requests(tx: Transaction, records: dict[str, DedupRecord]) -> N
 
 
 class RepairService(MetadataClient):
-    """Runs a round every ``settings.period`` seconds. It is stateless."""
+    """Runs a round every ``settings.period`` seconds. It stores only its clock."""
 
     due = staticmethod(lifecycle.due)
     #: Milliseconds after which an unused multipart upload is aborted.
     idle_upload = 7 * DAY
     #: Milliseconds for which a deduplication record is kept.
     dedup_retention = DAY
+    #: Milliseconds for which expiry ignores a forward jump of the clock.
+    clock_grace = 7 * DAY
+
+    @property
+    def retention_time(self) -> int:
+        """The time that decides what has expired, in milliseconds since 1970."""
+        return int(1000 * self.retention_clock.now)
 
     async def start(self) -> None:
+        self.retention_clock = RetentionClock(self, grace=self.clock_grace / 1000)
+        self.disk.sync()
         while True:
             await self.sleep(self.settings.period)
             await self.best_effort(self.round())
@@ -160,7 +169,7 @@ class RepairService(MetadataClient):
                     self.atomically(self.expire_upload, bucket, path)
                 )
             elif bucket in buckets and self.due(
-                record.versions, rules_for(buckets[bucket], name), self.time
+                record.versions, rules_for(buckets[bucket], name), self.retention_time
             ):
                 await self.best_effort(
                     self.atomically(self.expire_versions, bucket, name)
@@ -171,7 +180,8 @@ class RepairService(MetadataClient):
         entry = await KeyEntry.read(tx, bucket, key)
         if not entry.stack.versions:
             return
-        actions = self.due(entry.stack.versions, rules_for(entry.config, key), tx.time)
+        rules = rules_for(entry.config, key)
+        actions = self.due(entry.stack.versions, rules, self.retention_time)
         for id, action in reversed(actions.items()):
             if action == lifecycle.EXPIRE:
                 entry.delete()
@@ -189,13 +199,13 @@ class RepairService(MetadataClient):
                 upload.used + self.idle_upload,
                 *(rule.uploads.reached(upload.version.time) for rule in rules),
             ]
-            if min(ends) <= tx.time:
+            if min(ends) <= self.retention_time:
                 tx.put(path, None)
 
     async def expire_dedup_records(self) -> None:
         """Delete the deduplication records that are older than their retention."""
         cursor = Cursor(self.metadata, DedupRecord, "", DEDUP)
-        cutoff = self.time - self.dedup_retention
+        cutoff = self.retention_time - self.dedup_retention
         while records := await cursor.take(BATCH):
             # A client's clock may be far ahead. Its timestamp must not become the
             # horizon yet, or the requests of all other clients would be refused.

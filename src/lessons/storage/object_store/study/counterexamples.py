@@ -6,6 +6,7 @@ from functools import partial
 from typing import Any
 
 from lessons.check import Counterexample, SimulationCheck, counterexample_for
+from lessons.sim import Simulation
 from lessons.storage.object_store import ObjectGateway, RepairService
 from lessons.storage.object_store.study import naive
 from lessons.storage.object_store.study.invariants import FINAL_CHECKS
@@ -21,6 +22,17 @@ def scripted(events: str, until: float, **options: Any) -> SimulationCheck:
     return SimulationCheck(
         partial(staged, events=events, **options), until, FINAL_CHECKS
     )
+
+
+def replaced_after_forty_days(repair: type[RepairService]) -> Simulation:
+    """Replace an old version. A clock jump that counts at once stands for the wait."""
+    trusts_clock = type(repair.__name__, (repair,), {"clock_grace": 0})
+    events = (
+        "0.07 alice versioning; 0.2 alice put report v1; "
+        f"0.3 step_clock gateway {FORTY_DAYS}; "
+        f"0.3 step_clock repair {FORTY_DAYS}; 0.31 alice put report v2"
+    )
+    return staged(trusts_clock, events, period=0.5)
 
 
 COUNTEREXAMPLES = (
@@ -126,13 +138,7 @@ COUNTEREXAMPLES = (
         naive.ExpiresByCreationTime,
         RepairService,
         "NoEarlyExpiry",
-        scripted(
-            "0.07 alice versioning; 0.2 alice put report v1; "
-            f"0.3 step_clock gateway {FORTY_DAYS}; "
-            f"0.3 step_clock repair {FORTY_DAYS}; 0.31 alice put report v2",
-            0.7,
-            period=0.5,
-        ),
+        SimulationCheck(replaced_after_forty_days, 0.7, FINAL_CHECKS),
         "Noncurrent versions should be kept for 30 days. A 40-day-old version is "
         "replaced, and the next round removes it.",
         "minio/minio#10444",

@@ -26,7 +26,7 @@ def a_put_succeeds(sim: Simulation) -> str | None:
 class ShortRetention(RepairService):
     """Forgets uploads and requests well within the long outage."""
 
-    idle_upload = dedup_retention = 5000
+    idle_upload = dedup_retention = clock_grace = 5000
 
 
 FAULT_SUITE = FaultSuite(

@@ -33,7 +33,7 @@ class SmallPayloadGateway(ObjectGateway):
 class ShortUploadExpiry(RepairService):
     """Aborts abandoned uploads soon enough for a run to see their parts collected."""
 
-    idle_upload = 1000
+    idle_upload = clock_grace = 1000
 
 
 class LargeObjectUser(ObjectUser):
