@@ -105,3 +105,26 @@ def test_failed_chunk_creation_is_collected_or_completed(attempts, expected):
 
     assert len(requests) >= 2 and len(leased) == expected
     assert {name for name in CHUNK_SERVERS if sim.node(name).replicas} == set(leased)
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_purges_only_the_files_that_are_due(restart):
+    class Alice(Client):
+        async def session(self):
+            files = FileClient(self, "master")
+            for path in ("/old", "/new"):
+                await files.create(path)
+                await files.delete(path)
+                await self.sleep(8.0)
+
+    sim = Simulation(1)
+    sim.add("master", Master, trash_retention=20_000)
+    sim.add("alice", Alice)
+    sim.at(10.0).step_clock("master", 365 * 86_400)
+    if restart:
+        sim.at(10.0).restart("master")
+    sim.run(27.0)
+    paths = [entry.path for entry in sim.node("master").machine.trash.values()]
+    assert paths == (["/old", "/new"] if restart else ["/new"])
+    sim.run(32.0)
+    assert not sim.node("master").machine.trash

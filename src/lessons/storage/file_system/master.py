@@ -9,6 +9,7 @@ from typing import ClassVar
 
 from lessons.agreement.raft import RaftConfig, Role
 from lessons.node import (
+    RetentionClock,
     RpcError,
     check_int,
     check_seconds,
@@ -105,6 +106,7 @@ class Master(LeaseManager):
         """Recover the namespace and start the periodic scan."""
         self.repairs: set[ReplicationTask] = set()
         super().start()
+        self.retention_clock = RetentionClock(self, grace=self.trash_retention / 1000)
         self.every(self.repair_interval, self.scan)
 
     @property
@@ -186,7 +188,7 @@ class Master(LeaseManager):
         """Purge expired files from the trash, and start the most urgent repairs."""
         if self.role is not Role.LEADER:
             return
-        cutoff = self.now * 1000 - self.trash_retention
+        cutoff = self.retention_clock.now * 1000 - self.trash_retention
         if any(entry.time < cutoff for entry in self.machine.trash.values()):
             self.spawn(self.purge())
         if self.monotonic < self.leader_since + 2 * self.ttl:
@@ -200,8 +202,9 @@ class Master(LeaseManager):
 
     async def purge(self) -> None:
         """Forget expired files. If that fails, the next scan tries again."""
+        lag = round(1000 * self.retention_clock.lag())
         with suppress(RpcError):
-            await self.execute("purge", self.trash_retention)
+            await self.execute("purge", self.trash_retention + lag)
 
     async def repair(self, task: ReplicationTask) -> None:
         """Add or remove one replica. If that fails, the next scan tries again."""
