@@ -2,6 +2,8 @@
 
 from contextlib import suppress
 
+import pytest
+
 from lessons.net.clusters import find
 from lessons.node import Client, ProtocolUsageError, Rejected
 from lessons.operations.delayed_tasks import (
@@ -92,3 +94,27 @@ def test_claim_numbers_of_a_reused_id_keep_growing_after_a_restart():
     sim.run(15.0)
 
     assert numbers == [1, 2, 3]
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_duplicate_of_a_finished_task_is_ignored_after_a_clock_jump(restart):
+    claims = []
+
+    class Shop(Client):
+        async def session(self):
+            for _ in range(2):
+                await self.call("store", AddTask(DelayedTask("mail", id="report")))
+                claim = (await self.call("store", ClaimTask(("mail",), 1.0))).result
+                claims.append(claim is not None)
+                if claim:
+                    await self.call("store", CompleteTask(claim.id, claim.token))
+                await self.sleep(3.0)
+
+    sim = Simulation(1)
+    sim.add("store", TaskStore)
+    sim.add("shop", Shop)
+    sim.at(2.0).step_clock("store", 365 * 86_400)
+    if restart:
+        sim.at(2.0).restart("store")
+    sim.run(6.0)
+    assert claims == [True, False]

@@ -7,7 +7,7 @@ replicated log or in a test.
 from __future__ import annotations
 
 from collections import Counter, deque
-from collections.abc import Collection, Iterable
+from collections.abc import Callable, Collection, Iterable
 from dataclasses import replace
 from heapq import heappop, heappush, nsmallest
 
@@ -57,6 +57,8 @@ class DelayQueue:
         check_time("retention", retention)
         self.max_tasks = max_tasks
         self.retention = retention
+        # Returns the seconds by which retention runs behind (see ``RetentionClock``).
+        self.retention_lag: Callable[[], float] = lambda: 0.0
         self.paused = False
         self.records: dict[str, TaskRecord] = {}
         self.counts: Counter[TaskState] = Counter()
@@ -268,12 +270,12 @@ class DelayQueue:
             elif is_new and record.task.due > millis(now):
                 self.enqueue(replace(record, due=record.task.due), now)
 
-    def shift_retention(self, seconds: float) -> None:
-        """Keep finished tasks for as long as before, after the clock has jumped."""
+    def rewind_finished(self, now: float) -> None:
+        """Restart the retention of tasks that appear to have finished in the future."""
         finished = [r for r in self.records.values() if r.state is TaskState.GONE]
         self._gone.clear()
         for record in sorted(finished, key=lambda record: record.due):
-            self.put(replace(record, due=max(0, record.due + round(1000 * seconds))))
+            self.put(replace(record, due=min(record.due, millis(now))))
 
     def next_due(self) -> float:
         """Return the time of the next timed transition in seconds, or infinity."""
@@ -297,7 +299,8 @@ class DelayQueue:
                 self.put(self.expire(record))
             else:
                 self.put(ready(record))
-        while self._gone and self._gone[0][0] + self.retention * 1000 <= time:
+        cutoff = time - 1000 * self.retention - round(1000 * self.retention_lag())
+        while self._gone and self._gone[0][0] <= cutoff:
             _, id = self._gone.popleft()
             self.claim_offset += self.records[id].claims
             self.forget(id)

@@ -14,6 +14,7 @@ from lessons.node import (
     Node,
     Rejected,
     RequestId,
+    RetentionClock,
     Timer,
     backoff,
     batches,
@@ -60,6 +61,7 @@ class TaskStore(Node):
         self.timer: Timer | None = None
         self.dedup = Deduplicator(self.disk)
         self.clock_offset = self.now - self.monotonic
+        self.retention_clock = RetentionClock(self, grace=self.retention)
         self.recover()
         self.dispatch()
 
@@ -71,6 +73,8 @@ class TaskStore(Node):
         texts = [self.wal.state, *(text for _, text in self.wal.records())]
         records = {record.task.id: record for text in texts for record in loads(text)}
         self.queue = self.queue_class(records.values(), self.max_tasks, self.retention)
+        # A clock jump must not make the queue forget finished tasks early.
+        self.queue.retention_lag = self.retention_clock.lag
         self.queue.claim_offset = self.disk.get("claim offset", 0)
         self.queue.paused = self.disk.get("paused", False)
         self.queue.renew_leases(self.now)
@@ -149,14 +153,13 @@ class TaskStore(Node):
         self.set_timer()
 
     def check_clock(self) -> None:
-        """Detect a clock jump, which would prolong leases or shorten retention."""
+        """Detect a backward clock jump, which would prolong leases and retention."""
         offset = self.now - self.monotonic
         step = self.clock_offset - offset
         self.clock_offset = offset
         if step >= MIN_CLOCK_STEP:
             self.queue.rewind(step, self.now)
-        if abs(step) >= MIN_CLOCK_STEP:
-            self.queue.shift_retention(-step)
+            self.queue.rewind_finished(self.now)
 
     def set_timer(self) -> None:
         """Arrange to dispatch again when the next task or lease is due."""

@@ -60,6 +60,7 @@ class ValkeyTaskStore(TaskStore):
         records = [record for row in rows for record in loads(row)]
         self.stored_ids = {record.task.id for record in records}
         self.queue = self.queue_class(records, self.max_tasks, self.retention)
+        self.queue.retention_lag = self.retention_clock.lag
         self.queue.claim_offset = settings.get("claim_offset", 0)
         self.queue.paused = settings.get("paused", False)
         self.queue.renew_leases(self.now)
