@@ -336,3 +336,14 @@ def test_schedule_resumes_when_a_clock_that_was_ahead_is_corrected() -> None:
     sim.faults.step_clock("service", 86_400)
     sim.at(5.0).step_clock("service", -86_400)
     assert ran(sim, 125) == ["mail", "mail"]
+
+
+@pytest.mark.parametrize("restart", [False, True])
+def test_clock_jump_does_not_expire_a_finished_workflow(restart: bool) -> None:
+    programs = {"quick": lambda flow, _: flow.do("ship")}
+    sim = staged(requests=begin("done", "quick"), programs=programs)
+    sim.at(2.0).step_clock("service", 365 * 86_400)
+    if restart:
+        sim.at(2.0).restart("service")
+    ran(sim, 70)
+    assert list(instances(sim)) == ["done"]

@@ -13,6 +13,7 @@ from typing import Any, ClassVar
 from lessons.node import (
     DiskFull,
     Rejected,
+    RetentionClock,
     batches,
     check_int,
     check_seconds,
@@ -93,6 +94,13 @@ class WorkflowService(TaskStore):
         self.history_retention = retention
         self.task_lease = lease
         self.postdated: set[str] = set()  # See ``bound_postdated_timers``.
+
+    def start(self) -> None:
+        """Start the clock by which histories expire, and then the task store."""
+        self.history_clock = RetentionClock(
+            self, self.history_retention, key="history clock"
+        )
+        super().start()
 
     def recover(self) -> None:
         """Recover the queue and the histories, and mark all runs for reconciliation."""
@@ -203,7 +211,7 @@ class WorkflowService(TaskStore):
             self.queue.revive(record.task.id, self.now)
             due = later(self.now, self.task_lease)
             self.queue.reschedule(record.task.id, due, self.now)
-        cutoff = self.now - self.history_retention
+        cutoff = self.history_clock.now - self.history_retention
         if self.history_store.next_expiry() <= cutoff:
             return "expire", cutoff
         return None
