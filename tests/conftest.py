@@ -9,6 +9,7 @@ from typing import Any
 
 import pytest
 from hypothesis import HealthCheck, settings
+from hypothesis.internal.conjecture import providers
 
 from tests import oracles
 from tests.browser import browser, page  # noqa: F401
@@ -24,12 +25,9 @@ settings.register_profile(
     suppress_health_check=[HealthCheck.too_slow],
 )
 settings.load_profile("unhurried")
-if settings.default.derandomize:
-    from hypothesis.internal.conjecture import providers
-
-    # Hypothesis also draws constants from every imported module, which would make the
-    # examples depend on the tests that ran before.
-    providers.is_local_module_file = lambda path: False
+# Hypothesis also draws constants from every imported module. Parsing them is slow, and
+# it would make the examples depend on the tests that ran before.
+providers.is_local_module_file = lambda path: False
 
 # Collection and simulation allocate millions of long-lived objects, which the garbage
 # collector would rescan too often at its default threshold.
@@ -82,6 +80,12 @@ def pytest_configure(config: pytest.Config) -> None:
     config.pluginmanager.register(Times())
     if listing := config.getoption("second_try", None):
         config.pluginmanager.register(SecondTry(listing))
+    if config.getoption("nbval", False):
+        import nbval.kernel
+
+        # nbval pretty-prints every message from the kernel, even with its debug log
+        # turned off. Pass the message as it is, and the logger formats it on demand.
+        nbval.kernel.pformat = lambda message: message
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

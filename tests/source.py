@@ -6,7 +6,7 @@ import ast
 import gc
 from collections.abc import Iterator
 from dataclasses import dataclass
-from functools import cached_property
+from functools import cache, cached_property
 from pathlib import Path
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -78,6 +78,7 @@ def modules(top: Path, prefix: str = "") -> list[Module]:
     return found
 
 
+@cache
 def is_module(name: str) -> bool:
     """Return whether a dotted name refers to a module or package in ``src``."""
     path = SRC.joinpath(*name.split("."))

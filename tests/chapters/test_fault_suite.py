@@ -1,7 +1,8 @@
 """Every chapter with nodes withstands the standard faults.
 
 These tests run one seed of each fault: the restart of all nodes in the first tier, and
-the other faults in the second. For more seeds, use ``--fault-seeds=300``.
+the other faults and the regression seeds in the second. For more seeds, use
+``--fault-seeds=300``.
 """
 
 from __future__ import annotations
@@ -48,7 +49,12 @@ def cases() -> Iterator[Any]:
             marks = () if fault == "restart_all" else pytest.mark.extended
             yield pytest.param(scenario, 0, id=f"{chapter}-{fault}", marks=marks)
     for chapter, fault, seed in REGRESSIONS:
-        yield pytest.param(SUITES[chapter][fault], seed, id=f"{chapter}-{fault}-{seed}")
+        yield pytest.param(
+            SUITES[chapter][fault],
+            seed,
+            id=f"{chapter}-{fault}-{seed}",
+            marks=pytest.mark.extended,
+        )
 
 
 @pytest.mark.parametrize(("scenario", "seed"), list(cases()))

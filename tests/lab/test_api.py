@@ -249,14 +249,7 @@ def test_any_sequence_of_requests_gives_the_same_run_as_a_fresh_replay(
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(
-    "name",
-    [
-        name
-        for name in chapters()
-        if "refused" not in handle_request({"do": "open", "lab": name})
-    ],
-)
+@pytest.mark.parametrize("name", chapters())
 def test_offered_actions_work_and_replay_identically_in_every_lab(name: str) -> None:
     at = LabApi()
     for reply in walk(at, Random(name), 8, name)[1:]:
