@@ -28,7 +28,9 @@ class RetentionClock:
 
     Create it in ``start``. Timestamp data with ``node.now`` as usual, and compute its
     age from this clock's ``now``, which is never later. On an empty disk, the clock
-    starts at the time of day, and it becomes durable with the node's next sync.
+    starts at the time of day, and it becomes durable with the node's next sync. It
+    therefore cannot protect other nodes' data from a clock that is wrong at the very
+    first start.
 
     Args:
         node: The node whose clocks, timers and disk are used.
