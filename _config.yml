@@ -48,6 +48,7 @@ sphinx:
     html_theme_options:
       search_bar_text: Search this book
       show_navbar_depth: 2
+      max_navbar_depth: 2  # Otherwise Sphinx copies the contents of the whole API for every page.
       show_toc_level: 2
       toc_title: On this page
       use_download_button: true

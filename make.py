@@ -65,8 +65,9 @@ def pytest(*arguments: str) -> list[str]:
 
 def run_tier(tier: int) -> None:
     """Run one tier of tests in parallel, for all chapters or the one in ONLY."""
-    # One more worker than cores, because many tests wait for another process.
-    workers = option("JOBS", str(min((os.cpu_count() or 1) + 1, 8)))
+    # The second tier gets a spare worker, because many of its tests wait for a server.
+    spare = 1 if tier == 2 else 0
+    workers = option("JOBS", str(min((os.cpu_count() or 1) + spare, 8)))
     arguments = [f"--tier={tier}", "--quiet", "-rfE", f"--numprocesses={workers}"]
     arguments += ["--dist=loadfile", "--no-loadscope-reorder"]
     arguments += [f"--skipped={SKIPPED_LIST}", f"--second-try={RETRY_LIST}"]

@@ -11,7 +11,7 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-from tests import oracles
+from tests import oracles, startup
 from tests.browser import browser, page  # noqa: F401
 from tests.chapters.times import Times
 from tests.second_try import SecondTry
@@ -28,10 +28,6 @@ settings.load_profile("unhurried")
 # Hypothesis also draws constants from every imported module. Parsing them is slow, and
 # it would make the examples depend on the tests that ran before.
 providers.is_local_module_file = lambda path: False
-
-# Collection and simulation allocate millions of long-lived objects, which the garbage
-# collector would rescan too often at its default threshold.
-gc.set_threshold(50_000)
 
 # These start first, so that no worker is left alone with one of them at the end.
 SLOW_FILES = (
@@ -86,6 +82,7 @@ def pytest_configure(config: pytest.Config) -> None:
         # nbval pretty-prints every message from the kernel, even with its debug log
         # turned off. Pass the message as it is, and the logger formats it on demand.
         nbval.kernel.pformat = lambda message: message
+        os.environ["PYTHONSTARTUP"] = startup.__file__
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:

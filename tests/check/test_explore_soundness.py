@@ -50,6 +50,7 @@ def seen(plan: Plan, **options: Any) -> set[str]:
     return found
 
 
+@pytest.mark.extended
 @given(PLANS)
 @FEW
 def test_schedules_and_states_match_brute_force(plan: Plan) -> None:

@@ -69,6 +69,7 @@ def run_of_line(line: str) -> CaseResult:
 # The shrunk case
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("bug", BUGS)
 @pytest.mark.parametrize("place", [0, 1, 2])
 def test_the_shrunk_case_fails_the_same_way_and_is_no_larger(

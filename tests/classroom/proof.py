@@ -14,10 +14,10 @@ MIN_WORDS = 4  # In a failure message that a reader can act on.
 SEEDS = (0, 1, 2)
 
 
-def problems(exercise: Exercise) -> list[str]:
+def problems(exercise: Exercise, seeds: tuple[int, ...] = SEEDS) -> list[str]:
     """Check the stub, the solution and the classic mistakes of any exercise."""
     found = list(_of_the_stub(exercise))
-    for seed in SEEDS if exercise.is_seeded else SEEDS[:1]:
+    for seed in seeds if exercise.is_seeded else seeds[:1]:
         where = f" with seed {seed}" if exercise.is_seeded else ""
         found += [
             f"the solution fails{where}: {outcome.claim}: {outcome.failure}"

@@ -12,7 +12,7 @@ import pytest
 
 from lessons.classroom import check, expect_call
 from lessons.classroom.exercise import NoExercise, Sample, files, name_of, read
-from tests.classroom.proof import problems, problems_of_rigour
+from tests.classroom.proof import SEEDS, problems, problems_of_rigour
 
 ADDER = Path(__file__).parent / "exercises/samples/adding/adder.py"
 MAXIMUM = ADDER.with_name("maximum.py")
@@ -31,10 +31,18 @@ def place(path: Path) -> str:
 
 
 @pytest.mark.parametrize("path", [ADDER, MAXIMUM, *every_exercise()], ids=place)
-def test_the_solution_passes_and_the_stub_and_classic_mistakes_fail(path: Path) -> None:
-    assert problems(read(path)) == []
+@pytest.mark.parametrize(
+    "seeds",
+    [SEEDS[:1], pytest.param(SEEDS[1:], marks=pytest.mark.extended)],
+    ids=["first", "further"],
+)
+def test_the_solution_passes_and_the_stub_and_classic_mistakes_fail(
+    path: Path, seeds: tuple[int, ...]
+) -> None:
+    assert problems(read(path), seeds) == []
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("path", [MAXIMUM, *every_exercise()], ids=place)
 def test_inputs_are_seeded_shortcuts_fail_and_feedback_is_complete(path: Path) -> None:
     assert problems_of_rigour(read(path)) == []

@@ -132,6 +132,7 @@ STEPS: list[Op] = [
 ]
 
 
+@pytest.mark.extended
 def test_a_journal_truncated_at_any_byte_recovers_a_prefix_of_the_writes(
     tmp_path: Path,
 ) -> None:
@@ -145,6 +146,7 @@ def test_a_journal_truncated_at_any_byte_recovers_a_prefix_of_the_writes(
         assert reopened(folder) == expected[-1], f"cut at {size} of {len(whole)}"
 
 
+@pytest.mark.extended
 def test_a_bit_flip_is_treated_as_a_torn_tail_or_reported_as_corruption(
     tmp_path: Path,
 ) -> None:
@@ -398,6 +400,7 @@ print(number, found.lives, found.keys())
 """
 
 
+@pytest.mark.extended
 def test_a_full_disk_can_be_reopened_and_deleting_keys_frees_space(
     tmp_path: Path,
 ) -> None:

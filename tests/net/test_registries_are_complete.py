@@ -42,6 +42,7 @@ def test_every_handler_has_a_registered_message(chapter: str) -> None:
     assert missing == []
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_every_message_sent_in_a_sweep_is_registered(chapter: str) -> None:
     implementations = {

@@ -248,6 +248,7 @@ def test_a_restart_loses_exactly_the_unsynced_writes(plan: Plan) -> None:
             totals[event.node] = event.after["total"]
 
 
+@pytest.mark.extended
 @given(plans())
 @PROPERTY_SETTINGS
 def test_an_operation_returns_once_at_most_and_after_its_call(plan: Plan) -> None:

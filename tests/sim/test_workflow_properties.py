@@ -153,6 +153,7 @@ def test_random_workflows_cause_no_runtime_errors(seed: int) -> None:
         assert run(plan.build()).end == END
 
 
+@pytest.mark.extended
 @given(TANGLES)
 @PROPERTY_SETTINGS
 def test_random_workflows_give_the_same_run_when_single_stepped(plan: Plan) -> None:

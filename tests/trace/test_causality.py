@@ -45,6 +45,7 @@ def closure(events: list[TraceEvent]) -> dict[int, frozenset[int]]:
 SMALL = plans(kind=st.sampled_from([Gossip, Talker]))
 
 
+@pytest.mark.extended
 @given(SMALL)
 @PROPERTY_SETTINGS
 def test_the_past_is_the_transitive_closure_of_the_direct_causes(plan: Plan) -> None:

@@ -11,13 +11,15 @@ from tools.notebooks.normal import WIDGET_VIEW, normalise
 from tools.notebooks.shape import problems_of_prerequisites, problems_of_shape
 
 MAX_LINES = 40
-# Patterns are written so that this file does not match itself.
+# Patterns are written so that this file does not match itself. The notebooks hold many
+# megabytes of output, which is scanned much faster if each branch of a pattern starts
+# with a literal character and only then looks behind.
 MACHINE_PATH = re.compile(
-    r"(?<![\w.:/~-])/(?:home|Users|root|tmp|private|mnt|work|workspace)/\w"
-    r"|\b[A-Z]:\\{1,2}[A-Z]\w"
+    r"/(?<![\w.:/~-]/)(?:home|Users|root|tmp|private|mnt|work|workspace)/\w"
+    r"|:(?<=\b[A-Z]:)\\{1,2}[A-Z]\w"
     r"|/site[-]packages/"
 )
-ADDRESS = re.compile(r"\b0x[0-9a-f]{6,}\b")
+ADDRESS = re.compile(r"0x(?<=\b0x)[0-9a-f]{6,}\b")
 WALL_CLOCK = re.compile(
     r"\b20\d\d-\d\d-\d\d[T ]\d\d:\d\d"  # a date with a time
     r"|\b(?:Mon|Tue|Wed|Thu|Fri|Sat|Sun) [A-Z][a-z]{2} +\d{1,2} \d\d:\d\d:\d\d"
@@ -115,8 +117,8 @@ def _check_text(cell: Cell, text: str) -> Iterator[str]:
         if not re.search(r"""\balt\s*=\s*["'][^"']""", image):
             yield f"has a picture without alt text: {image[:60]}"
     for what, pattern in FORBIDDEN_IN_OUTPUT.items():
-        found = pattern.search(text)
-        if found and (is_compared(cell) or pattern is MACHINE_PATH):
+        applies = is_compared(cell) or pattern is MACHINE_PATH
+        if applies and (found := pattern.search(text)):
             yield f"has {what} in its output: {found.group()!r}"
 
 

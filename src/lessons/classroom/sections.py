@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import ast
 from collections.abc import Iterator, Sequence
+from functools import lru_cache
 
 HEADER = "imports"  # Selects the module's docstring and its imports.
 
@@ -51,6 +52,7 @@ def defined_names(source: str, span: range) -> set[str]:
     return names
 
 
+@lru_cache(maxsize=8)  # A chapter selects many sections of the same module.
 def _spans_by_name(source: str) -> dict[str, range]:
     lines = source.splitlines()
     spans: dict[str, range] = {}

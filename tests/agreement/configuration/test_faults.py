@@ -117,6 +117,7 @@ def test_two_versions_can_be_compared():
     ]
 
 
+@pytest.mark.extended
 def test_namespace_larger_than_a_message_can_be_listed_and_watched():
     paths = [f"/item{number:03d}" for number in range(150)]
     watched = []

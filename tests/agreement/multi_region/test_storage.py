@@ -54,6 +54,7 @@ def test_primary_with_a_full_disk_hands_over():
     assert len(confirmed(sim)) == 1 and not lost(sim)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("retention", [10, 10_000])
 @pytest.mark.parametrize("failover", [False, True])
 def test_log_larger_than_a_message_is_shipped_in_pages(retention, failover):

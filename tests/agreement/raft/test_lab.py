@@ -161,6 +161,7 @@ def test_the_lab_also_checks_what_clients_were_told() -> None:
     assert violation is not None and violation.invariant == "AcknowledgedWritesSurvive"
 
 
+@pytest.mark.extended
 def test_the_stored_run_is_small() -> None:
     assert len(LAB.html()) < 150_000
 

@@ -58,6 +58,7 @@ def test_a_failing_run_shrinks_to_a_few_faults(name: str) -> None:
     assert found.before.faults >= 40 and after.seconds < found.before.seconds
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", BUGS)
 def test_the_printed_command_reproduces_the_run(name: str) -> None:
     words = shlex.split(small(name).line)

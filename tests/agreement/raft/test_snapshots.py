@@ -337,6 +337,7 @@ def test_delays_and_duplicates_do_not_multiply_the_chunks() -> None:
     assert len(pieces(troupe)) - before <= 4 * needed
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seed", range(8))
 def test_a_transfer_completes_despite_loss_duplication_and_reordering(
     seed: int,
@@ -349,6 +350,7 @@ def test_a_transfer_completes_despite_loss_duplication_and_reordering(
     assert has_caught_up(troupe)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seed", range(8))
 def test_a_newer_snapshot_waits_for_the_transfer_in_progress(seed: int) -> None:
     link = Link(Uniform(0.01, 0.05), loss=0.1, duplicate=0.2)

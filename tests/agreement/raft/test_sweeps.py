@@ -24,6 +24,7 @@ def verdict(seed: int, name: str, kind: type[Raft]) -> str | None:
     return None if finding is None else str(finding)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", [VolatileVote, VotesForAnybody, CutsRot])
 def test_the_sweep_finds_each_injected_bug(kind: type[Raft]) -> None:
     runs = ((seed, size) for seed in range(20) for size in ("three", "five", "seven"))
@@ -37,6 +38,7 @@ def test_the_same_seed_is_the_same_run() -> None:
     )
 
 
+@pytest.mark.extended
 def test_runs_cover_all_faults_membership_changes_failovers_and_snapshots() -> None:
     seen: Counter[str] = Counter()
     for seed in range(9):

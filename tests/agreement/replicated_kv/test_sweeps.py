@@ -43,6 +43,7 @@ def trial_of(seed: int) -> CaseResult:
     return judge(Case(SWEEPS["three"], seed))
 
 
+@pytest.mark.extended
 def test_same_seed_gives_the_same_run() -> None:
     one, other = trial_of(7), trial_of(7)
     assert one.finding is other.finding is None

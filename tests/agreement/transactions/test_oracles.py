@@ -141,6 +141,7 @@ class Everywhere(Busy):
         return await adding.commit()
 
 
+@pytest.mark.extended
 @needs("transactions")
 @pytest.mark.parametrize("kind", [RecordServer, ThreePhaseBank, VotingBank])
 @pytest.mark.parametrize(

@@ -75,6 +75,7 @@ def test_a_display_name_comes_back_through_table_cache_log_and_both_versions() -
     ] == all_texts
 
 
+@pytest.mark.extended
 @needs("user_service")
 def test_a_name_or_an_id_is_kept_or_refused() -> None:
     alice = Driver()

@@ -322,6 +322,7 @@ def is_a_linearization(
         assert not calls[number].required or point <= calls[number].operation.returned
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", MODELS)
 @settings(max_examples=100, deadline=None)
 @given(st.data())

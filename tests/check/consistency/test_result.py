@@ -279,6 +279,7 @@ VALUES = st.recursive(
 )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", MODELS)
 @settings(max_examples=51, deadline=None)
 @given(st.data())

@@ -230,6 +230,7 @@ TRANSACTIONS = st.builds(
 )
 
 
+@pytest.mark.extended
 @given(
     st.lists(TRANSACTIONS, max_size=4),
     st.dictionaries(NUMBERS, st.lists(NUMBERS, max_size=3), max_size=2),
@@ -241,6 +242,7 @@ def test_a_history_round_trips_through_json_lines(
     assert file.transactions == history and file.versions == versions
 
 
+@pytest.mark.extended
 @given(st.text() | st.recursive(NUMBERS | st.none(), st.lists).map(json.dumps))
 def test_arbitrary_text_is_parsed_or_rejected_with_a_line_number(text: str) -> None:
     try:

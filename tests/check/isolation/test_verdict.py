@@ -206,6 +206,7 @@ def test_the_most_severe_anomaly_comes_first() -> None:
     ]
 
 
+@pytest.mark.extended
 def test_the_text_does_not_depend_on_the_hash_seed() -> None:
     program = (
         "from tests.check.isolation.databases import NoIsolation, Workload\n"

@@ -421,6 +421,7 @@ def test_job_on_two_workers_survives_a_crash_with_the_same_model(victim: str) ->
     assert (distributed["resumed_at"] > 0) == (victim == "driver")
 
 
+@pytest.mark.extended
 def test_endpoints_cannot_use_the_space_reserved_for_results() -> None:
     versions = [ModelVersion("d", {}, state="validated")]
     versions += [ModelVersion("d", {}, state="training") for _ in range(5)]

@@ -21,6 +21,7 @@ from lessons.foundations.failure_detection.study.real_systems import (
 from lessons.real import Missing
 
 
+@pytest.mark.extended
 def test_detection_time_matches_theory() -> None:
     assert expected_periods(10_000) == pytest.approx(1.58, abs=0.01)
     assert fsum(until_noticed(seed, 20) for seed in range(60)) / 60 == pytest.approx(

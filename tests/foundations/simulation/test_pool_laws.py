@@ -132,6 +132,7 @@ def state_of(pool: Dispatcher[Any]) -> State:
     return state
 
 
+@pytest.mark.extended
 @given(POOLS, st.lists(CALLS, max_size=40))
 @settings(max_examples=300, deadline=None)
 def test_the_dispatcher_agrees_with_the_model(
@@ -193,6 +194,7 @@ def test_no_job_starts_after_its_deadline(
         assert record.ended is None or record.ended <= record.deadline
 
 
+@pytest.mark.extended
 @given(POOLS, st.lists(CALLS, min_size=5, max_size=40))
 @settings(max_examples=100, deadline=None)
 def test_littles_law_holds_whenever_the_pool_is_empty(

@@ -274,6 +274,7 @@ def test_url_exporter_scrapes_prometheus_client_and_reports_an_outage():
         exporter.text()
 
 
+@pytest.mark.extended
 def test_service_scrapes_a_url_and_serves_dashboards(tmp_path):
     panel = DashboardPanel("<b>Jobs", "Stat", "jobs")
     dashboard = DashboardSpec("my jobs", (panel,), refresh=1)

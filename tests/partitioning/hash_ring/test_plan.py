@@ -52,6 +52,7 @@ def changes(draw: st.DrawFn) -> tuple[HashRing, HashRing, int]:
     )
 
 
+@pytest.mark.extended
 @MANY
 @given(changes())
 def test_applying_the_plan_gives_the_new_layout(

@@ -55,6 +55,7 @@ def test_peers_dial_the_addresses_that_they_learn() -> None:
     asyncio.run(run())
 
 
+@pytest.mark.extended
 def test_an_incoming_connection_does_not_verify_its_claimed_address() -> None:
     async def run() -> None:
         name, claimed = free_addresses(2)
@@ -98,6 +99,7 @@ def test_on_demand_links_are_bounded_and_loopback_only(
     asyncio.run(run())
 
 
+@pytest.mark.extended
 def test_the_command_stores_and_finds_a_value(
     capsys: pytest.CaptureFixture[str],
 ) -> None:

@@ -197,6 +197,7 @@ def test_all_four_invariants_are_checked() -> None:
     }
 
 
+@pytest.mark.extended
 def test_model_checking_finds_a_violation_only_with_fifo_broadcast() -> None:
     found = Explorer(
         partial(removal_run, FifoBroadcast),

@@ -202,6 +202,7 @@ def wounded(data: Any, rng: Random) -> Any:
     )
 
 
+@pytest.mark.extended
 @EVERY
 def test_a_corrupted_state_is_either_rejected_or_valid(kind: Any) -> None:
     refused = 0

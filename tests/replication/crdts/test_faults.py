@@ -90,6 +90,7 @@ def test_the_disk_does_not_fill_up_with_the_history_of_a_counter(node: Any) -> N
     assert replica(sim, "alice").value == 300
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("node", [StateGossip, DeltaGossip])
 def test_a_state_larger_than_a_message_is_replicated_despite_faults(node: Any) -> None:
     large = "x" * (MAX_MESSAGE_SIZE + 1)

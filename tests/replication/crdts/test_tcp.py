@@ -25,6 +25,7 @@ def converged(nodes: list[Any]) -> bool:
     )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", ["or-set", "text", "map"])
 @pytest.mark.parametrize("node", [DeltaGossip, StateGossip, CausalBroadcast])
 def test_replicas_converge_although_one_restarts(

@@ -5,6 +5,8 @@ from __future__ import annotations
 from collections.abc import Iterator
 from typing import Any
 
+import pytest
+
 from lessons.replication.data_sync import SyncStore, synchronise
 from tests.oracles import documents
 
@@ -35,6 +37,7 @@ def wrong_answers(case: dict[str, Any]) -> Iterator[str]:
             yield f"case {case['case']}, in the end: {name}"
 
 
+@pytest.mark.extended
 def test_replicas_match_the_recorded_histories() -> None:
     assert [
         wrong

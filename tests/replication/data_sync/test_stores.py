@@ -279,6 +279,7 @@ def test_failed_key_is_reported_and_retried_without_blocking_others(
     assert alice.values("rope") == ["30 m"]
 
 
+@pytest.mark.extended
 def test_feed_is_paged_and_filtered_by_prefix() -> None:
     alice, bob = pair()
     synchronise(alice, bob, time=2)

@@ -71,6 +71,7 @@ def test_deeply_nested_filter_can_be_pushed_down() -> None:
     assert_messages_fit(sql)
 
 
+@pytest.mark.extended
 def test_long_lock_keys_escalate_to_a_table_lock() -> None:
     sql = Bench(setup=["CREATE TABLE t (k TEXT PRIMARY KEY)"])
     sql("alice", "BEGIN")

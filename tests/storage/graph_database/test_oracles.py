@@ -199,6 +199,7 @@ def wrong(cases: list[dict[str, Any]], on_servers: bool = False) -> Iterator[str
             yield f"{case['id']}: {error!s:.200}"
 
 
+@pytest.mark.extended
 def test_every_case_of_the_subset_is_right_on_one_machine() -> None:
     assert list(wrong([case for case in QUERIES if set(case["needs"]) <= MUST])) == []
 

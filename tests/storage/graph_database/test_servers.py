@@ -155,6 +155,7 @@ def test_a_result_with_a_path_can_go_over_a_real_network() -> None:
     assert words.unpack(*words.pack(result)) == result
 
 
+@pytest.mark.extended
 def test_sweep_finds_a_non_atomic_coordinator() -> None:
     scripted = Sweep(
         partial(scenarios.random_faults, coordinator=naive.CommitsShardByShard),

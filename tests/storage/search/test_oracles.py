@@ -102,6 +102,7 @@ def test_cranfield_scores_before_and_after_merging(shards: int) -> None:
             )
 
 
+@pytest.mark.extended
 @needs_cases
 def test_cranfield_precision_factor_by_factor() -> None:
     queries = cranfield()[1]

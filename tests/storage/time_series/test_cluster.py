@@ -269,6 +269,7 @@ def test_reconcile_prefers_the_most_complete_data() -> None:
     assert reconcile(partial, samples) == ([], samples)
 
 
+@pytest.mark.extended
 def test_series_with_huge_labels_are_written_read_and_repaired() -> None:
     huge = M | {f"label{number}": "🦊" * 1024 for number in range(60)}
 
