@@ -378,15 +378,12 @@ def is_overload(node: ast.AST) -> bool:
 
 # An embedded image can contain any word by chance.
 BASE64 = re.compile(r"[A-Za-z0-9+/]{200,}")
-# The patterns are split so that they do not match this file.
+# The patterns are split so that they do not match this file. Starting each branch with
+# a literal character also makes the search several times faster.
 UNFINISHED = re.compile(
-    r"\b(TO"
-    + r"DO|FIX"
-    + r"ME|X"
-    + r"XX)\b|(?i:coming"
-    + " soon|not implemented"
-    + " yet|lorem"
-    + " ipsum)"
+    r"T(?<!\wT)ODO\b|F(?<!\wF)IXME\b|X(?<!\wX)XX\b"
+    r"|C(?i:oming soon)|c(?i:oming soon)|L(?i:orem ipsum)|l(?i:orem ipsum)"
+    r"|N(?i:ot implemented yet)|n(?i:ot implemented yet)"
 )
 REGISTRY = re.compile(
     "py" + r"pi\.org|pythonhosted\.org|registry\.npm" + r"js|regi" + "stry\\.yarn"

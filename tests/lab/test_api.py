@@ -565,8 +565,6 @@ HOSTILE = "<img src=x onerror=alert(1)>"
 def test_reader_input_is_escaped_in_every_picture(name: str) -> None:
     at = make_api() if name.startswith("tests/") else LabApi()
     reply = opened(at, name)
-    if "refused" in reply:
-        pytest.skip("this chapter has no lab yet")
     index = (
         len(events(reply)) // 2
         if "runs" in reply["document"]
