@@ -11,6 +11,7 @@
     inner.right < outer.right + 2 &&
     inner.top > outer.top - 2 &&
     inner.bottom < outer.bottom + 2;
+  const touch = (a, b) => a.left <= b.right && b.left <= a.right && a.top <= b.bottom && b.top <= a.bottom;
   const overlap = (a, b) =>
     Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1.5 &&
     Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1.5;
@@ -33,7 +34,7 @@
       if (matrix.b) continue; // The bounding box of rotated text says little.
       if (!holds(picture.getBoundingClientRect(), box)) yield `clipped label: ${quote(el)}`;
       for (const other of labels.slice(position + 1)) {
-        if (!other.el.getScreenCTM().b && overlap(box, other.box)) yield `${quote(el)} overlaps ${quote(other.el)}`;
+        if (overlap(box, other.box) && !other.el.getScreenCTM().b) yield `${quote(el)} overlaps ${quote(other.el)}`;
       }
     }
   }
@@ -48,11 +49,16 @@
         yield `${quote(el)} crosses the edge of a box`;
     }
     for (const line of picture.querySelectorAll(".ld-line, .ld-region")) {
+      // Sampling a line is slow, so skip it unless a label is within its bounding box.
+      const bounds = line.getBoundingClientRect();
+      const near = fixed.filter(({ box }) => touch(box, bounds));
+      if (!near.length) continue;
       const above = boxes.filter(({ el }) => line.compareDocumentPosition(el) & Node.DOCUMENT_POSITION_FOLLOWING);
       const matrix = line.getScreenCTM();
-      for (let length = 0; length < line.getTotalLength(); length += 4) {
+      const total = line.getTotalLength();
+      for (let length = 0; length < total; length += 4) {
         const point = line.getPointAtLength(length).matrixTransform(matrix);
-        const hit = fixed.find(({ box }) => has(box, point));
+        const hit = near.find(({ box }) => has(box, point));
         if (hit && !above.some(({ box }) => has(box, point))) yield `a line runs through ${quote(hit.el)}`;
       }
     }

@@ -36,9 +36,14 @@ img {{ max-width: 100%; }}
 # Stands in for Python in the browser: labs are answered by the process of this tool.
 BRIDGE = """
 globalThis.LessonPython = Object.assign(new EventTarget(), {
-  size: 0, state: "asleep", progress: 0,
+  size: 0, state: "asleep", progress: 0, answered: new Set(),
   async start() {},
-  request: async (kind, payload) => JSON.parse(await python(JSON.stringify(payload))),
+  async request(kind, payload) {
+    if (payload.do === "prepare") return {}; // It only speeds up the next action.
+    const reply = JSON.parse(await python(JSON.stringify(payload)));
+    this.answered.add(payload.do);
+    return reply;
+  },
 });
 """
 

@@ -11,7 +11,7 @@ from lessons.lab import handle_request
 from tools.figures.outputs import Output, page_html
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser, Locator, Page
+    from playwright.sync_api import Browser, Page
 
 
 class View(NamedTuple):
@@ -27,26 +27,7 @@ LAPTOP = View("laptop", 1366, "light", 12)
 PHONE = View("phone", 390, "light", 11)
 DARK = View("dark", 1366, "dark", 12)
 
-_PLAYER = "LessonPlayer.of(root.querySelector('figure[data-lesson]'))"
-# The (run, step) of every mark. A run without marks is checked at its end.
-_MARKS = f"""root => {{
-  const player = {_PLAYER};
-  if (!player) return [];
-  (player.doc.predict ?? []).forEach((_, number) => player.settled.add(number));
-  const others = [...player.doc.runs.keys()].filter(run => !player.doc.pair?.includes(run));
-  return [...(player.doc.pair ? ["ab"] : []), ...others].flatMap(run => {{
-    player.choose(run);
-    const steps = player.stages.flatMap(({{recording, first}}) =>
-      [...recording.marks.keys()].map(event => first[event]));
-    if (!steps.length) steps.push(player.timeline.count - 1);
-    return [...new Set(steps)].sort((a, b) => a - b).map(step => [run, step]);
-  }});
-}}"""  # noqa: E501
-_GO = f"""(root, [run, step]) => {{
-  const player = {_PLAYER};
-  if (player.mode !== run) player.choose(run);
-  player.go(step);
-}}"""
+_SCRIPTS = ("checks.js", "states.js")
 
 
 def review(
@@ -78,20 +59,17 @@ def review(
         page = context.new_page()
         page.on("pageerror", lambda error: problems.append(f"script error: {error}"))
         _load(page, outputs, view, folder)
-        for output in outputs:
-            root = page.locator(f'[id="{output.name}"]')
-            seen = set()
-            for state in _states(root):
-                name = "-".join(filter(None, [output.name, state, view.name]))
-                found = root.evaluate(
-                    "(root, size) => findFigureProblems(root, size)",
-                    view.minimum_font_size,
-                )
-                problems += [f"{name}: {each}" for each in found if each not in seen]
-                seen.update(found)
-                if shoot:
-                    shots.append(folder / f"{name}.png")
-                    root.screenshot(path=shots[-1])
+        names = [output.name for output in outputs]
+        seen = set()
+        for figure, state, found in _states(page, names, view, pause=shoot):
+            name = "-".join(filter(None, [figure, state, view.name]))
+            for problem in found:
+                if (figure, problem) not in seen:
+                    seen.add((figure, problem))
+                    problems.append(f"{name}: {problem}")
+            if shoot:
+                shots.append(folder / f"{name}.png")
+                page.locator(f'[id="{figure}"]').screenshot(path=shots[-1])
     return problems, shots
 
 
@@ -101,37 +79,26 @@ def _load(page: Page, outputs: list[Output], view: View, folder: Path) -> None:
     page.expose_function(
         "python", lambda text: json.dumps(handle_request(json.loads(text)))
     )
-    page.add_init_script(path=Path(__file__).with_name("checks.js"))
+    for script in _SCRIPTS:
+        page.add_init_script(path=Path(__file__).with_name(script))
     page.goto(path.resolve().as_uri())
     page.evaluate("theme => document.documentElement.dataset.theme = theme", view.theme)
-    page.evaluate("document.fonts.ready")
-    _settle(page)
 
 
-def _settle(page: Page) -> None:
-    """Wait for the layout that follows a change of size."""
-    page.evaluate(
-        "async () => { for (const _ of [1, 2, 3]) await new "
-        "Promise(requestAnimationFrame); }"
+def _states(
+    page: Page, names: list[str], view: View, pause: bool
+) -> Iterator[tuple[str, str, list[str]]]:
+    """Yield the figure's name, the state's name and the problems of every state.
+
+    If ``pause`` is true, the page stays in each state until the next is requested.
+    Otherwise the browser checks all states in one call, which is faster.
+    """
+    states = page.evaluate_handle(
+        "([names, size]) => checkFigureStates(names, size)",
+        [names, view.minimum_font_size],
     )
-
-
-def _states(root: Locator) -> Iterator[str]:
-    """Put a figure into each of the states worth checking, and yield their names."""
-    if root.locator(".lesson-lab").count():
-        root.locator(".ll-start").first.click()
-        root.locator(".ll").first.wait_for()
-        root.page.wait_for_timeout(500)
-        yield "lab"
+    if not pause:
+        yield from states.evaluate("states => Array.fromAsync(states)")
         return
-    steps = root.locator(".ld-stepper [aria-current]").all()
-    for number, button in enumerate(steps, start=1):
-        button.click()
-        yield f"step{number}"
-    marks = root.evaluate(_MARKS)
-    for run, step in marks:
-        root.evaluate(_GO, [run, step])
-        _settle(root.page)
-        yield f"run{run}-event{step}"
-    if not steps and not marks:
-        yield ""
+    while state := states.evaluate("async states => (await states.next()).value"):
+        yield state

@@ -1,0 +1,68 @@
+/** Defines `checkFigureStates(ids, minimumFontSize)`, which yields [id, state, problems] for each state of a figure. */
+(() => {
+  const LAB_TIMEOUT = 120_000; // milliseconds
+
+  /** Wait for the layout that follows a change of size. */
+  async function settle() {
+    for (let frame = 0; frame < 3; frame += 1) await new Promise(requestAnimationFrame);
+  }
+
+  /** Start a lab, and wait until it shows its run and the available actions. */
+  async function startLab(root) {
+    const { answered } = globalThis.LessonPython;
+    const deadline = performance.now() + LAB_TIMEOUT;
+    answered.clear();
+    root.querySelector(".ll-start").click();
+    while (!root.querySelector("[data-lab-state=live]") || !answered.has("offers")) {
+      const problem = root.querySelector(".ll-problem:not(:empty)")?.textContent;
+      if (problem || performance.now() > deadline) throw new Error(`${root.id} did not start: ${problem ?? "timeout"}`);
+      await new Promise((resolve) => setTimeout(resolve, 20));
+    }
+    await settle();
+  }
+
+  /** Go to every mark of every run. A run without marks is checked at its end. */
+  async function* marks(player) {
+    const { predict, runs, pair } = player.doc;
+    predict?.forEach((_, number) => player.settled.add(number));
+    const others = [...runs.keys()].filter((run) => !pair?.includes(run));
+    for (const run of pair ? ["ab", ...others] : others) {
+      player.choose(run);
+      const steps = player.stages.flatMap(({ recording, first }) =>
+        [...recording.marks.keys()].map((event) => first[event]),
+      );
+      if (!steps.length) steps.push(player.timeline.count - 1);
+      for (const step of [...new Set(steps)].sort((a, b) => a - b)) {
+        player.go(step);
+        await settle();
+        yield `run${run}-event${step}`;
+      }
+    }
+  }
+
+  /** Put a figure into each of the states worth checking, and yield their names. */
+  async function* states(root) {
+    if (root.querySelector(".lesson-lab")) {
+      await startLab(root);
+      yield "lab";
+      return;
+    }
+    const steps = root.querySelectorAll(".ld-stepper [aria-current]");
+    for (const [index, button] of steps.entries()) {
+      button.click();
+      yield `step${index + 1}`;
+    }
+    const player = globalThis.LessonPlayer.of(root.querySelector("figure[data-lesson]"));
+    if (player) yield* marks(player);
+    else if (!steps.length) yield "";
+  }
+
+  globalThis.checkFigureStates = async function* (ids, minimumFontSize) {
+    await document.fonts.ready;
+    await settle();
+    for (const id of ids) {
+      const root = document.getElementById(id);
+      for await (const state of states(root)) yield [id, state, globalThis.findFigureProblems(root, minimumFontSize)];
+    }
+  };
+})();
