@@ -14,12 +14,6 @@ LAPTOP = {"width": 1366, "height": 768}
 PHONE = {"width": 360, "height": 740}
 FIRST = "index.html"
 SERIOUS = frozenset({"serious", "critical"})
-CONTRAST = "color-contrast"
-
-# The default rules of axe-core that can report a serious or critical violation.
-SERIOUS_RULES = """() => axe._audit.rules
-    .filter(rule => rule.enabled && !rule.tags.includes("experimental"))
-    .filter(rule => !rule.impact || ["serious", "critical"].includes(rule.impact)).map(rule => rule.id)"""  # noqa: E501
 
 # Marks the first three elements of each new text style, and returns all styles seen.
 # Text with the same colour, size, weight and background has the same contrast, which
@@ -47,17 +41,22 @@ MARK_NEW_STYLES = """known => {
     return [...seen.keys()];
 }"""  # noqa: E501
 
-# Removes the spans that highlight syntax. They matter only for the contrast rule, and
-# checking them takes half of the time.
+# Removes the spans that highlight syntax, except those marked for the contrast rule.
+# No other rule applies to them, and visiting them takes half of the time.
 PLAIN_CODE = """() => {
     for (const word of document.querySelectorAll("pre span"))
         if (word.getAttributeNames().every(name => name === "class")) word.replaceWith(...word.childNodes);
 }"""  # noqa: E501
 
-# Returns the violations of the given rules in the elements that match a selector.
-FIND = """async ([rules, parts]) => document.querySelector(parts) ? (await axe.run(
-    {include: [[parts]]}, {resultTypes: ["violations"], preload: false, runOnly: {type: "rule", values: rules}},
-)).violations : []"""  # noqa: E501
+# Runs the default rules of axe-core that can report a serious or critical violation.
+# They share one run, because each run starts by indexing the whole page.
+FIND = """async serious => {
+    axe.configure({rules: [{id: "color-contrast", selector: "[data-new-look], [data-new-look] *"}]});
+    const runOnly = axe._audit.rules
+        .filter(rule => rule.enabled && !rule.tags.includes("experimental"))
+        .filter(rule => !rule.impact || serious.includes(rule.impact)).map(rule => rule.id);
+    return (await axe.run({runOnly, resultTypes: ["violations"], preload: false, selectors: false})).violations;
+}"""  # noqa: E501
 
 # Returns the title of each player outside a lab, and its height including the controls.
 PLAYERS = """() => [...document.querySelectorAll("figure .lp:not(.lr)")].filter(it => !it.closest(".lesson-lab"))
@@ -142,12 +141,10 @@ def accessibility_violations(page: Page, known: set[str] | None = None) -> list[
     # Cancel animations, so that intermediate colours are not measured.
     page.evaluate("for (const motion of document.getAnimations()) motion.cancel()")
     page.evaluate(axe_core())
-    rules = set(page.evaluate(SERIOUS_RULES)) - {CONTRAST}
     styles.update(page.evaluate(MARK_NEW_STYLES, list(styles)))
-    found = page.evaluate(FIND, [[CONTRAST], "[data-new-look]"])
     if known is not None:
         page.evaluate(PLAIN_CODE)
-    found += page.evaluate(FIND, [list(rules), "html"])
+    found = page.evaluate(FIND, list(SERIOUS))
     return [
         f"{finding['id']}: {node['html'][:120]}"
         for finding in found
