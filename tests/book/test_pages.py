@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import json
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
@@ -13,7 +14,7 @@ from tests.browser import new_page
 from tools.notebooks.files import all_notebooks
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser
+    from playwright.sync_api import Browser, Page
 
 HEADER = 56  # The height of the theme's header, in pixels.
 MAX_SCREENS = 45
@@ -27,6 +28,14 @@ BAD = f"""<!doctype html><html lang="en"><title>Bad</title><body><main><script>t
 <img alt="" src="http://b.example/one.png"><img alt="" src="http://a.example/x">
 <p style="width: 900px">Wide</p><button></button>{'<p style="color: #ddd">grey</p>' * 4}
 <figure data-lesson="player"></figure></main>"""  # noqa: E501
+
+# Adds an element to a player and to a cell, and recalculates the styles after each.
+ADD_ELEMENTS = """() => {
+    for (const parent of [".lp-now", ".cell_input"]) {
+        document.querySelector(parent).append(document.createElement("span"));
+        document.body.getBoundingClientRect();
+    }
+}"""
 
 
 @pytest.fixture(scope="module")
@@ -86,6 +95,22 @@ def test_pages_of_each_kind_open_as_files_without_a_server(
         for name in names
         for fault in visitor.open((site / name).as_uri())
     ] == []
+
+
+def test_adding_an_element_does_not_restyle_the_whole_chapter(
+    browser: Browser, page: Page, address: str
+) -> None:
+    """One rule such as `.a:has(.b) > *` would slow down every player and editor."""
+    Visitor(page).open(f"{address}/{CHAPTER}replication/quorums.html")
+    browser.start_tracing(page=page, categories=["devtools.timeline"])
+    page.evaluate(ADD_ELEMENTS)
+    events = json.loads(browser.stop_tracing())["traceEvents"]
+    restyled = [
+        event["args"].get("elementCount", 0)
+        for event in events
+        if event["name"] == "UpdateLayoutTree"
+    ]
+    assert 0 < max(restyled) < page.locator(".bd-article *").count() / 10
 
 
 def test_every_problem_of_a_broken_page_is_detected(

@@ -27,6 +27,7 @@ export function invite(place) {
   const settings = fields.inputs.length ? html("div", { class: "ll" }, title, fields.el) : null;
   const side = html("div", { class: "ll-side" }, el, settings);
   face.dock.after(side);
+  face.root.classList.add("has-invite");
 
   const open = async (request) => {
     start.disabled = true;
@@ -44,6 +45,7 @@ export function invite(place) {
           lab.drawSetup();
         }
         side.remove();
+        face.root.classList.remove("has-invite");
         return (place.dataset.labState = "live");
       }
       setText(problem, lab.problem.textContent);
