@@ -107,14 +107,23 @@ def reader(page: Page, address: str, site: Path) -> Iterator[Reader]:  # noqa: F
 
 
 @pytest.fixture(scope="module")
-def running(visitor: BrowserContext, address: str, site: Path) -> Iterator[Reader]:  # noqa: F811
-    """A reader with Python running, shared by tests that need no fresh state."""
+def started(visitor: BrowserContext, address: str, site: Path) -> Iterator[Reader]:  # noqa: F811
+    """A reader with Python running, shared by a module through `running`."""
     needs_python(site)
     with open_page(visitor) as page:
         reader = Reader(page, address)
         reader.ask_for_python()
         yield reader
         assert page.foreign == [], "asked another host"  # type: ignore[attr-defined]
+
+
+@pytest.fixture
+def running(started: Reader) -> Iterator[Reader]:
+    """A reader with no edits, whose Python may have variables from earlier tests."""
+    yield started
+    started.page.emulate_media(media="null", color_scheme="light")
+    started.page.set_viewport_size(WINDOW)
+    started.button("Discard", include_hidden=True).dispatch_event("click")
 
 
 def needs_python(site: Path) -> None:  # noqa: F811

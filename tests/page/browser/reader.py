@@ -59,6 +59,15 @@ class Reader:
         self.button("Run this page").click()
         self.wait_for("Ready.")
 
+    def stub_python(self) -> None:
+        """Make Python appear to start at once. Cells cannot run until a reload."""
+        self.page.evaluate("() => { LessonPython.start = async () => {} }")
+
+    def open_editors(self) -> None:
+        """Press "Run this page" without starting Python, for tests that only edit."""
+        self.stub_python()
+        self.ask_for_python()
+
     def button(self, name: str, **more: Any) -> Locator:
         """Locate a button in the toolbar."""
         return self.page.locator(".lesson-run").get_by_role("button", name=name, **more)

@@ -14,14 +14,14 @@ if TYPE_CHECKING:
     from playwright.sync_api import Page
 
 
-def test_axe_finds_no_serious_violations_before_or_after_cells_run(
-    page: Page, reader: Reader
-) -> None:
-    for_each_scheme(page, "waiting")
-    reader.ask_for_python()
-    reader.run(FIRST, "print('text')\n1 / 0")
-    reader.run(SECOND, "from lessons.viz import table\ntable([{'a': 1}], 'One')")
-    for_each_scheme(page, "run")
+def test_axe_finds_no_serious_violations_before_python_starts(reader: Reader) -> None:
+    for_each_scheme(reader.page, "waiting")
+
+
+def test_axe_finds_no_serious_violations_after_cells_run(running: Reader) -> None:
+    running.run(FIRST, "print('text')\n1 / 0")
+    running.run(SECOND, "from lessons.viz import table\ntable([{'a': 1}], 'One')")
+    for_each_scheme(running.page, "run")
 
 
 def for_each_scheme(page: Page, when: str) -> None:
@@ -33,24 +33,28 @@ def for_each_scheme(page: Page, when: str) -> None:
         page.screenshot(path=artifacts() / f"run-this-page-{when}-{scheme}.png")
 
 
-def test_cells_can_be_edited_and_run_with_the_keyboard_alone(
+def test_the_editors_can_be_opened_with_the_keyboard_alone(
     page: Page, reader: Reader
 ) -> None:
+    reader.stub_python()
     reader.button("Run this page").focus()
     page.keyboard.press("Enter")
     reader.wait_for("Ready.")
     expect(reader.button("Run all")).to_be_focused()
-    reader.editor(FIRST).focus()
-    page.keyboard.press("Control+A")
-    page.keyboard.insert_text("print('typed')")
-    page.keyboard.press("Shift+Enter")
-    reader.wait_for(f"Cell {FIRST} has run.")
-    assert reader.output(FIRST).strip() == "typed"
-    expect(reader.editor(SECOND)).to_be_focused()
-    page.keyboard.press("Escape")
-    page.keyboard.press("Tab")
+
+
+def test_cells_can_be_edited_and_run_with_the_keyboard_alone(running: Reader) -> None:
+    running.editor(FIRST).focus()
+    running.page.keyboard.press("Control+A")
+    running.page.keyboard.insert_text("print('typed')")
+    running.page.keyboard.press("Shift+Enter")
+    running.wait_for(f"Cell {FIRST} has run.")
+    assert running.output(FIRST).strip() == "typed"
+    expect(running.editor(SECOND)).to_be_focused()
+    running.page.keyboard.press("Escape")
+    running.page.keyboard.press("Tab")
     expect(
-        reader.cell(SECOND).get_by_role("button", name=f"Run cell {SECOND}")
+        running.cell(SECOND).get_by_role("button", name=f"Run cell {SECOND}")
     ).to_be_focused()
 
 
@@ -67,26 +71,22 @@ def test_the_status_and_editors_have_aria_attributes(running: Reader) -> None:
     assert "Escape" in (running.editor(FIRST).get_attribute("aria-description") or "")
 
 
-def test_the_page_fits_a_phone_screen(page: Page, reader: Reader) -> None:
-    page.set_viewport_size(PHONE)  # type: ignore[arg-type]
-    reader.ask_for_python()
-    reader.run(FIRST, "print('x' * 300)\n'y' * 300")
-    reader.run(SECOND, "1 / 0")
-    assert phone_width(page) <= PHONE["width"]
-    reader.cell(FIRST).scroll_into_view_if_needed()
-    page.screenshot(path=artifacts() / "run-this-page-360.png")
-    bar = page.locator(".lesson-run").bounding_box()
+def test_the_page_fits_a_phone_screen(running: Reader) -> None:
+    running.page.set_viewport_size(PHONE)  # type: ignore[arg-type]
+    running.run(FIRST, "print('x' * 300)\n'y' * 300")
+    running.run(SECOND, "1 / 0")
+    assert phone_width(running.page) <= PHONE["width"]
+    running.cell(FIRST).scroll_into_view_if_needed()
+    running.page.screenshot(path=artifacts() / "run-this-page-360.png")
+    bar = running.page.locator(".lesson-run").bounding_box()
     assert bar is not None and bar["height"] <= 150, "the bar leaves room to read"
 
 
-def test_the_printed_page_has_the_code_and_no_buttons(
-    page: Page, reader: Reader
-) -> None:
-    reader.ask_for_python()
-    reader.run(FIRST, "'for paper'")
-    page.emulate_media(media="print")
-    expect(page.locator(".lesson-run")).to_be_hidden()
-    expect(reader.cell(FIRST).locator(".lesson-cell-tools")).to_be_hidden()
-    expect(reader.cell(FIRST).locator(".lesson-editor")).to_be_hidden()
-    expect(reader.cell(FIRST).locator(".cell_input pre")).to_have_text("'for paper'")
-    expect(reader.cell(FIRST).locator(".cell_input pre")).to_be_visible()
+def test_the_printed_page_has_the_code_and_no_buttons(running: Reader) -> None:
+    running.run(FIRST, "'for paper'")
+    running.page.emulate_media(media="print")
+    expect(running.page.locator(".lesson-run")).to_be_hidden()
+    expect(running.cell(FIRST).locator(".lesson-cell-tools")).to_be_hidden()
+    expect(running.cell(FIRST).locator(".lesson-editor")).to_be_hidden()
+    expect(running.cell(FIRST).locator(".cell_input pre")).to_have_text("'for paper'")
+    expect(running.cell(FIRST).locator(".cell_input pre")).to_be_visible()

@@ -38,8 +38,7 @@ def test_the_downloaded_notebook_has_the_edits_and_runs(student: QuorumsReader) 
     book = nbformat.read(ROOT / f"{CHAPTER}.ipynb", as_version=4)
     assert student.download() == book
 
-    student.page.evaluate("() => { LessonPython.start = async () => {} }")
-    student.ask_for_python()
+    student.open_editors()
     magics = student.page.locator(".bd-article div.cell:has(.cell_input)").evaluate_all(
         "all => all.map(it => it.querySelector('[data-magic]')?.dataset.magic ?? '')"
     )

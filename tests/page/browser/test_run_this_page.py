@@ -156,69 +156,70 @@ def test_a_player_created_by_a_cell_is_interactive(running: Reader) -> None:
     ).first.click()
 
 
-def test_the_stored_output_stays_until_the_cell_has_run(
-    page: Page, reader: Reader
-) -> None:
+def test_opening_the_editors_keeps_the_stored_output(reader: Reader) -> None:
     stored = reader.output(FIRST)
-    reader.ask_for_python()
-    assert reader.output(FIRST) == stored
-    reader.run(FIRST, "print('mine')")
-    assert reader.output(FIRST).strip() == "mine"
-    reader.cell(FIRST).get_by_role("button", name="Undo edit").click()
+    reader.open_editors()
     assert reader.output(FIRST) == stored
 
 
-def test_an_error_shows_the_line_and_the_cells_above_can_be_run(reader: Reader) -> None:
-    reader.ask_for_python()
-    reader.run(SECOND, "def f():\n    return 1 / 0\nf()")
-    assert "ZeroDivisionError" in reader.says(SECOND)
-    assert f'File "cell {SECOND}", line 2, in f' in reader.output(SECOND)
-    reader.wait_for(f"Cell {SECOND}: ZeroDivisionError.")
+def test_undoing_an_edit_restores_the_stored_output(running: Reader) -> None:
+    stored = running.output(FIRST)
+    running.run(FIRST, "print('mine')")
+    assert running.output(FIRST).strip() == "mine"
+    running.cell(FIRST).get_by_role("button", name="Undo edit").click()
+    assert running.output(FIRST) == stored
+
+
+def test_an_error_shows_the_line_and_the_cells_above_can_be_run(
+    running: Reader,
+) -> None:
+    running.run(SECOND, "def f():\n    return 1 / 0\nf()")
+    assert "ZeroDivisionError" in running.says(SECOND)
+    assert f'File "cell {SECOND}", line 2, in f' in running.output(SECOND)
+    running.wait_for(f"Cell {SECOND}: ZeroDivisionError.")
     expect(
-        reader.cell(SECOND).get_by_text(f"Cell {SECOND}", exact=True)
+        running.cell(SECOND).get_by_text(f"Cell {SECOND}", exact=True)
     ).to_be_visible()
-    reader.write(FIRST, "defined_above = 42")
-    reader.run(SECOND, "defined_above")
-    reader.cell(SECOND).get_by_role(
+    running.write(FIRST, "defined_above = 42")
+    running.run(SECOND, "defined_above")
+    running.cell(SECOND).get_by_role(
         "button", name="Run the cells above, then this one"
     ).click()
-    reader.wait_for(f"{SECOND} cells ran.")
-    assert reader.output(SECOND).strip() == "42"
+    running.wait_for(f"{SECOND} cells ran.")
+    assert running.output(SECOND).strip() == "42"
 
 
 def test_stopping_an_endless_loop_restarts_python_and_warns_the_reader(
-    page: Page, reader: Reader
+    running: Reader,
 ) -> None:
-    reader.ask_for_python()
-    reader.run(FIRST, "x = 5")
-    reader.write(SECOND, LOOP)
-    page.keyboard.press("Control+Enter")
-    expect(reader.button("Stop")).to_be_enabled()
-    page.wait_for_timeout(200)
-    reader.button("Stop").click()
-    reader.wait_for("Python will restart, so all variables are lost.")
-    reader.run(THIRD, "'x' in globals(), 1 + 1")
-    assert reader.output(THIRD).strip() == "(False, 2)"
+    running.run(FIRST, "x = 5")
+    running.write(SECOND, LOOP)
+    running.page.keyboard.press("Control+Enter")
+    expect(running.button("Stop")).to_be_enabled()
+    running.page.wait_for_timeout(200)
+    running.button("Stop").click()
+    running.wait_for("Python will restart, so all variables are lost.")
+    running.run(THIRD, "'x' in globals(), 1 + 1")
+    assert running.output(THIRD).strip() == "(False, 2)"
 
 
-def test_a_restart_clears_all_variables(reader: Reader) -> None:
-    reader.ask_for_python()
-    reader.run(FIRST, "x = 5")
-    reader.button("Restart").click()
-    reader.wait_for("Python has been reset")
-    reader.run(SECOND, "'x' in globals()")
-    assert reader.output(SECOND).strip() == "False"
+def test_a_restart_clears_all_variables(running: Reader) -> None:
+    running.run(FIRST, "x = 5")
+    running.button("Restart").click()
+    running.wait_for("Python has been reset")
+    running.run(SECOND, "'x' in globals()")
+    assert running.output(SECOND).strip() == "False"
 
 
 def test_edits_survive_a_reload_and_can_be_discarded(
     page: Page, reader: Reader
 ) -> None:
     original = page.locator(".cell_input pre").nth(FIRST - 1).text_content()
-    reader.ask_for_python()
+    reader.open_editors()
     reader.write(FIRST, "answer = 42")
     reader.open()
     assert "You have edited 1 cell." in reader.status.inner_text()
-    reader.ask_for_python()
+    reader.open_editors()
     assert reader.editor(FIRST).inner_text() == "answer = 42"
     reader.button("Discard 1 edit").click()
     assert (
@@ -244,10 +245,10 @@ OTHER_TAB = """(number) => {
 def test_edits_of_two_tabs_are_both_kept(page: Page, reader: Reader) -> None:
     original = page.locator(".cell_input pre").nth(SECOND - 1).text_content()
     page.evaluate(OTHER_TAB, SECOND)
-    reader.ask_for_python()
+    reader.open_editors()
     assert reader.editor(SECOND).inner_text() == "other = 'tab'"
     reader.open()
-    reader.ask_for_python()
+    reader.open_editors()
     reader.button("Discard 1 edit").click()
     assert page.locator(".cell_input pre").nth(SECOND - 1).text_content() == original, (
         "what paper gets"

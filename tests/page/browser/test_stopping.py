@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
+from tests.page.browser.conftest import needs_python, open_page
 from tests.page.browser.reader import (
     FIRST,
     PATIENCE,
@@ -21,7 +22,7 @@ from tests.page.browser.reader import (
 )
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Page
+    from playwright.sync_api import BrowserContext, Page
 
 
 class Isolated(SimpleHTTPRequestHandler):
@@ -37,16 +38,18 @@ class Isolated(SimpleHTTPRequestHandler):
         """Suppress request logging."""
 
 
-@pytest.fixture
-def isolated(page: Page, site: Path) -> Iterator[Reader]:
-    """A reader of a cross-origin isolated site."""
-    if not (site / "live").is_dir():
-        pytest.skip("the site was built without Python for the browser (LIVE=0)")
+@pytest.fixture(scope="module")
+def isolated(visitor: BrowserContext, site: Path) -> Iterator[Reader]:
+    """A reader of a cross-origin isolated site, with Python running."""
+    needs_python(site)
     server = ThreadingHTTPServer(
         ("127.0.0.1", 0), partial(Isolated, directory=str(site))
     )
     threading.Thread(target=server.serve_forever, daemon=True).start()
-    yield Reader(page, f"http://127.0.0.1:{server.server_port}")
+    with open_page(visitor) as page:
+        reader = Reader(page, f"http://127.0.0.1:{server.server_port}")
+        reader.ask_for_python()
+        yield reader
     server.shutdown()
     server.server_close()
 
@@ -115,19 +118,16 @@ LATE = """async () => {
 }"""  # noqa: E501
 
 
-def test_a_late_interrupt_does_not_affect_the_next_request(
-    page: Page, isolated: Reader
-) -> None:
-    isolated.ask_for_python()
-    assert page.evaluate(LATE) == [False, "6"]
+def test_a_late_interrupt_does_not_affect_the_next_request(isolated: Reader) -> None:
+    assert isolated.page.evaluate(LATE) == [False, "6"]
 
 
 def test_interrupting_a_cell_keeps_its_output_and_all_variables(
-    page: Page, isolated: Reader
+    isolated: Reader,
 ) -> None:
+    page = isolated.page
     assert page.evaluate("crossOriginIsolated") is True
     page.evaluate("ms => (LessonPython.patience = ms)", PATIENCE)
-    isolated.ask_for_python()
     isolated.run(FIRST, "x = 5")
     isolated.write(
         SECOND, "import time\ntime.sleep(0.2)\nprint('begun')\nwhile True:\n    pass"
