@@ -44,6 +44,7 @@ sphinx:
       - search_ranking
       - strict_pages
     language: en
+    numfig: false  # No figure is numbered, and looking for one loads every page in every build.
     html_context: {default_mode: auto}
     html_theme_options:
       search_bar_text: Search this book

@@ -29,8 +29,12 @@ PLATFORMS = (
     "x86_64-apple-darwin",
     "x86_64-pc-windows-msvc",
 )
-#: Newer releases of these packages have no wheel for macOS on Intel.
-CONSTRAINTS = "argon2-cffi-bindings<26"
+CONSTRAINTS = """
+# Newer releases have no wheel for macOS on Intel.
+argon2-cffi-bindings<26
+# Newer releases compile a grammar on import, which delays every Jupyter tool by 2 s.
+jsonschema<4.25
+"""
 COMPILE = (sys.executable, "-m", "uv", "pip", "compile", "--quiet", "--no-config")
 BARE_OUTPUT = ("--no-annotate", "--no-header")
 

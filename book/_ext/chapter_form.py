@@ -22,6 +22,7 @@ from sphinx.transforms.post_transforms import SphinxPostTransform
 
 from lessons.classroom.editing import MAGIC
 
+FIRST_SECTION = "Why it exists"
 DEEPER = "Deeper:"
 EXERCISE = re.compile(r"Exercise \d+: ")
 GLOSSARY = "book/glossary"
@@ -40,12 +41,21 @@ def shape(app: Sphinx, doctree: nodes.document) -> None:
                 fold(element)
             elif EXERCISE.match(title):
                 box_section(element)
+            elif title == FIRST_SECTION:
+                mark_subtitle(element.parent)
         elif isinstance(element, nodes.block_quote) and has_bold_title(element):
             element["classes"].append("lesson-box")
         elif is_cell(element) and code_of(element).startswith(MAGIC):
             caption_listing(element)
         elif is_cell(element) and 'class="lesson-lab"' in element.astext():
             element["classes"].append("full-width")
+
+
+def mark_subtitle(chapter: nodes.Element) -> None:
+    """Style the paragraph that follows a chapter's title as its subtitle."""
+    after_title = chapter[1]
+    if isinstance(after_title, nodes.paragraph):
+        after_title["classes"].append("lesson-subtitle")
 
 
 def fold(section: nodes.section) -> None:

@@ -13,6 +13,7 @@ from typing import Any
 from docutils import nodes
 from sphinx.application import Sphinx
 from sphinx.errors import PycodeError
+from sphinx.ext import viewcode
 from sphinx.pycode import ModuleAnalyzer
 from sphinx.util import logging
 
@@ -73,9 +74,18 @@ def omit_contents(
         context["sidebars"] = [name for name in context["sidebars"] if name != CONTENTS]
 
 
+def source_file(app: Sphinx, modname: str) -> str | None:
+    """Return the file of one of the book's modules, without importing it."""
+    path = Path(app.srcdir, "src", *modname.split("."))
+    file = path / "__init__.py" if path.is_dir() else path.with_suffix(".py")
+    return str(file) if file.is_file() else None
+
+
 def setup(app: Sphinx) -> dict[str, Any]:
     """Called by Sphinx."""
     app.setup_extension("sphinx.ext.viewcode")
+    # viewcode would import every module just to see whether its page is out of date.
+    viewcode.get_module_filename = source_file
     app.connect("doctree-read", note_shown_source)
     app.connect("html-page-context", fix_backlinks)
     app.connect("html-page-context", omit_contents, priority=400)  # before the theme

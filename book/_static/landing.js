@@ -74,6 +74,7 @@
 
     function select(chosen) {
       const needed = edges.filter((edge) => edge.to === chosen);
+      map.classList.toggle("has-selection", needed.length > 0);
       for (const edge of edges) edge.path.classList.toggle("is-needed", needed.includes(edge));
       for (const link of chapters.values())
         link.classList.toggle(
