@@ -114,9 +114,9 @@ class Reader(Client):
     watched = ("got",)
 
     def __init__(
-        self, keys: tuple[int, ...], everybody: bool, patience: float | None
+        self, keys: tuple[int, ...], everybody: bool, timeout: float | None
     ) -> None:
-        self.keys, self.everybody, self.patience = keys, everybody, patience
+        self.keys, self.everybody, self.timeout = keys, everybody, timeout
 
     def start(self) -> None:
         self.got: tuple[int, ...] = ()
@@ -127,7 +127,7 @@ class Reader(Client):
             asked = self.peers if self.everybody else self.peers[:1]
             try:
                 answers = await self.gather(
-                    asked, Get(key), first=1, timeout=self.patience
+                    asked, Get(key), first=1, timeout=self.timeout
                 )
             except TimedOut:
                 self.got = (*self.got, -1)
@@ -187,7 +187,7 @@ def tables(draw: Any) -> Plan:
 def libraries(draw: Any) -> Plan:
     """Generate a client and two servers whose handlers are workflows."""
     manners = draw(st.lists(st.integers(0, 2), min_size=2, max_size=2))
-    patience = draw(st.sampled_from([None, 1.0]))
+    timeout = draw(st.sampled_from([None, 1.0]))
     keys = draw(st.sampled_from([(1,), (1, 2), (1, 1)]))
     everybody = draw(st.booleans())
 
@@ -195,7 +195,7 @@ def libraries(draw: Any) -> Plan:
         sim = Simulation(1)
         for name, manner in zip(NODES, manners, strict=False):
             sim.add(name, Shelf, manner=manner)
-        sim.add("r", Reader, keys=keys, everybody=everybody, patience=patience)
+        sim.add("r", Reader, keys=keys, everybody=everybody, timeout=timeout)
         return sim
 
     return Plan(

@@ -50,7 +50,7 @@ def test_a_participant_that_decides_unilaterally_fails_without_any_fault() -> No
         Agreement.__name__,
         5,
     )
-    assert "timer lose_patience of p" in str(verdict)
+    assert "timer time_out of p" in str(verdict)
 
 
 def test_a_counterexample_can_be_replayed_and_printed() -> None:

@@ -102,10 +102,10 @@ class Participant(Node):
             self.vote = self.willing
             self.disk.put("vote", self.vote)
             self.disk.sync()
-            self.after(1.0, self.lose_patience)
+            self.after(1.0, self.time_out)
         self.reply(Ballot(self.vote))
 
-    def lose_patience(self) -> None:
+    def time_out(self) -> None:
         if self.decision is None:
             self.send("c", Ask())
 
@@ -127,7 +127,7 @@ class Hasty(Coordinator):
 class Impatient(Participant):
     """Aborts unilaterally on a timeout, even after voting yes."""
 
-    def lose_patience(self) -> None:
+    def time_out(self) -> None:
         if self.decision is None:
             self.on_outcome("c", Outcome(False))
 

@@ -14,7 +14,7 @@ from lessons.node import Node, message
 from lessons.ports import free_ports
 
 SECRET = b"a secret of 16 b"
-PATIENCE = 60.0  # seconds after which a test gives up waiting
+TIMEOUT = 60.0  # seconds after which a test gives up waiting
 
 
 @message
@@ -100,8 +100,8 @@ async def running(
 
 
 async def until(what: Callable[[], Any], why: str = "") -> None:
-    """Wait for a condition, or raise TimeoutError after PATIENCE seconds."""
-    limit = asyncio.get_running_loop().time() + PATIENCE
+    """Wait for a condition, or raise TimeoutError after TIMEOUT seconds."""
+    limit = asyncio.get_running_loop().time() + TIMEOUT
     while not what():
         if asyncio.get_running_loop().time() > limit:
             raise TimeoutError(f"waited in vain {why}")

@@ -228,7 +228,7 @@ def _forms(result: Any) -> dict[str, str] | None:
     return {"text": forms["text/plain"], "html": forms.get("text/html", "")}
 
 
-_DESK = LabApi()
+_API = LabApi()
 
 
 def handle_request(request: Request, progress: Progress | None = None) -> Reply:
@@ -257,4 +257,4 @@ def handle_request(request: Request, progress: Progress | None = None) -> Reply:
         number as ``have``, a ``change`` replaces the document. An invalid request
         returns ``{"refused": reason}``.
     """
-    return _DESK.answer(request, progress)
+    return _API.answer(request, progress)

@@ -21,7 +21,7 @@ class Stopped(LessonsError):
     """The reader cancelled the request."""
 
 
-class Desk:
+class RequestHandler:
     """Handles the requests of one page, and owns its cells' namespace."""
 
     def __init__(self) -> None:
@@ -81,7 +81,7 @@ def answerer() -> Answerer:
         returns JSON with either an ``answer``, or a ``problem`` that has the ``name``
         and ``text`` of an exception.
     """
-    desk = Desk()
+    handler = RequestHandler()
 
     async def answer(request: str, news: Callable[[str], bool]) -> str:
         def tell(what: dict[str, Any]) -> None:
@@ -89,7 +89,7 @@ def answerer() -> Answerer:
                 raise Stopped("stopped by the reader")
 
         try:
-            said = {"answer": await desk.answer(json.loads(request), tell)}
+            said = {"answer": await handler.answer(json.loads(request), tell)}
         except (
             Exception,
             KeyboardInterrupt,

@@ -24,7 +24,7 @@ from lessons.agreement.coordination.commands import (
 )
 from lessons.agreement.coordination.errors import ERRORS
 from lessons.agreement.coordination.paths import path_error
-from tests.agreement.coordination.desk import TreeDesk
+from tests.agreement.coordination.harness import TreeHarness
 from tests.oracles import documents, needs
 
 KNOWN = {
@@ -46,37 +46,41 @@ class Replay:
     """Replays one recorded run, mapping revisions to steps and leases to names."""
 
     def __init__(self) -> None:
-        self.desk = TreeDesk()
+        self.harness = TreeHarness()
         self.steps: dict[int, int | str] = {0: "root"}
 
     def run_step(self, number: int, step: Mapping[str, Any]) -> dict[str, Any]:
         """Do a step; returns what the record should say of it."""
         answer = self.answer(step)
-        self.steps.setdefault(self.desk.revision, number)
+        self.steps.setdefault(self.harness.revision, number)
         said = {"result": self.plain(step, answer)}
         if isinstance(answer, NodeDenied) and step["op"] not in ("exists", "multi"):
             said = {"error": answer.error}
-        events = in_order(step, map(list, self.desk.news()))
+        events = in_order(step, map(list, self.harness.news()))
         return said | ({"events": events} if events else {})
 
     def answer(self, step: Mapping[str, Any]) -> Any:
         """What the tree answers."""
-        desk, session, watch = self.desk, step["session"], step.get("watch", False)
+        harness, session, watch = (
+            self.harness,
+            step["session"],
+            step.get("watch", False),
+        )
         match step["op"]:
             case "open":
-                desk.open(session)
+                harness.open(session)
             case "close":
-                desk.close(session)
+                harness.close(session)
             case "get":
-                return desk.read(session, GetNode(step["path"]), watch)
+                return harness.read(session, GetNode(step["path"]), watch)
             case "exists":
-                return desk.read(session, GetNode(step["path"]), watch, absent=True)
+                return harness.read(session, GetNode(step["path"]), watch, absent=True)
             case "children":
-                return desk.read(session, GetNode(step["path"], names=True), watch)
+                return harness.read(session, GetNode(step["path"], names=True), watch)
             case "multi":
-                return desk.change(session, *map(change, step["parts"]))
+                return harness.change(session, *map(change, step["parts"]))
             case _:
-                answer = desk.change(session, change(step))
+                answer = harness.change(session, change(step))
                 return answer.answers[0] if isinstance(answer, NodesChanged) else answer
         return None
 
@@ -110,7 +114,9 @@ class Replay:
 
     def numbers(self, stat: NodeStat) -> dict[str, Any]:
         """A stat with steps for revisions, and names for leases."""
-        owners = {listener.lease: name for name, listener in self.desk.sessions.items()}
+        owners = {
+            listener.lease: name for name, listener in self.harness.sessions.items()
+        }
         fields = {name: getattr(stat, name) for name in NodeStat.__annotations__}
         steps = {
             name: self.steps[fields[name]]

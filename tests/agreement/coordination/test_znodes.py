@@ -31,72 +31,72 @@ from lessons.agreement.replicated_kv import (
     Put,
     Record,
 )
-from tests.agreement.coordination.desk import TreeDesk
+from tests.agreement.coordination.harness import TreeHarness
 
 
 @pytest.fixture
-def desk() -> TreeDesk:
+def harness() -> TreeHarness:
     """A tree with one session, alice."""
-    desk = TreeDesk(ttl=1.0)
-    desk.open("alice")
-    return desk
+    harness = TreeHarness(ttl=1.0)
+    harness.open("alice")
+    return harness
 
 
-def test_expired_session_cannot_write(desk: TreeDesk) -> None:
-    desk.change(
+def test_expired_session_cannot_write(harness: TreeHarness) -> None:
+    harness.change(
         "alice",
         CreateNode("/a"),
         CreateNode("/a/b", ephemeral=True),
         CreateNode("/c", ephemeral=True),
     )
-    before, desk.time = desk.revision, 2.0
-    assert isinstance(desk.change("alice", SetNode("/a", "late")), LeaseNotFound)
-    assert desk.ask(GetNode("/", names=True)).names == ("a",)
+    before, harness.time = harness.revision, 2.0
+    assert isinstance(harness.change("alice", SetNode("/a", "late")), LeaseNotFound)
+    assert harness.ask(GetNode("/", names=True)).names == ("a",)
     assert (
-        desk.ask(GetNode("/a")).stat.children == 0
-        and desk.ask(GetNode("/a")).data == ""
+        harness.ask(GetNode("/a")).stat.children == 0
+        and harness.ask(GetNode("/a")).data == ""
     )
-    assert desk.revision == before + 1
+    assert harness.revision == before + 1
 
 
-def test_the_length_of_data_is_in_bytes(desk: TreeDesk) -> None:
-    assert desk.change("alice", CreateNode("/a", "thé")).answers[0].stat.length == 4
+def test_the_length_of_data_is_in_bytes(harness: TreeHarness) -> None:
+    assert harness.change("alice", CreateNode("/a", "thé")).answers[0].stat.length == 4
 
 
-def test_snapshot_restores_the_whole_tree(desk: TreeDesk) -> None:
-    desk.change(
+def test_snapshot_restores_the_whole_tree(harness: TreeHarness) -> None:
+    harness.change(
         "alice",
         CreateNode("/a/b-", ephemeral=True, sequential=True, parents=True),
         SetNode("/", "root"),
     )
     copy = TreeMachine()
-    copy.restore(desk.machine.snapshot())
-    assert copy.snapshot() == desk.machine.snapshot()
+    copy.restore(harness.machine.snapshot())
+    assert copy.snapshot() == harness.machine.snapshot()
     copy.advance_time(5.0)
-    desk.machine.advance_time(5.0)
-    assert copy.snapshot() == desk.machine.snapshot() and not copy.leases.all
+    harness.machine.advance_time(5.0)
+    assert copy.snapshot() == harness.machine.snapshot() and not copy.leases.all
 
 
-def test_failed_multi_changes_nothing(desk: TreeDesk) -> None:
-    before = desk.machine.keyspace.saved()
-    answer = desk.change(
+def test_failed_multi_changes_nothing(harness: TreeHarness) -> None:
+    before = harness.machine.keyspace.saved()
+    answer = harness.change(
         "alice", CreateNode("/a"), CreateNode("/a/b"), DeleteNode("/a"), CheckNode("/a")
     )
     assert answer == NodeDenied("NotEmpty", "/a", 2)
-    assert desk.machine.keyspace.saved() == before
+    assert harness.machine.keyspace.saved() == before
 
 
-def test_only_direct_children_are_listed(desk: TreeDesk) -> None:
+def test_only_direct_children_are_listed(harness: TreeHarness) -> None:
     names = ("a", "a b", "a-b", "a.b", "a0", "b")
-    desk.change(
+    harness.change(
         "alice", *(CreateNode(f"/{name}/{name}", parents=True) for name in names)
     )
-    assert desk.ask(GetNode("/", names=True)).names == tuple(sorted(names))
-    assert desk.ask(GetNode("/a", names=True)).names == ("a",)
+    assert harness.ask(GetNode("/", names=True)).names == tuple(sorted(names))
+    assert harness.ask(GetNode("/a", names=True)).names == ("a",)
 
 
-def test_sequence_numbers_are_bounded(desk: TreeDesk) -> None:
-    keys = desk.machine.keyspace
+def test_sequence_numbers_are_bounded(harness: TreeHarness) -> None:
+    keys = harness.machine.keyspace
     keys.load(
         0,
         0,
@@ -107,15 +107,17 @@ def test_sequence_numbers_are_bounded(desk: TreeDesk) -> None:
         (),
     )
     assert isinstance(
-        desk.change("alice", CreateNode("/a-", sequential=True)), NodesChanged
+        harness.change("alice", CreateNode("/a-", sequential=True)), NodesChanged
     )
-    assert isinstance(desk.change("alice", CreateNode("/a-", sequential=True)), Denied)
+    assert isinstance(
+        harness.change("alice", CreateNode("/a-", sequential=True)), Denied
+    )
 
 
-def test_plain_writes_cannot_modify_the_tree(desk: TreeDesk) -> None:
+def test_plain_writes_cannot_modify_the_tree(harness: TreeHarness) -> None:
     for step in (Put(key_of("/a"), "1"), Delete("a", "z"), Delete(key_of("/"))):
-        assert isinstance(desk.do(step), Denied)
-    assert isinstance(desk.change("alice", DeleteNode("/")), Denied)
+        assert isinstance(harness.do(step), Denied)
+    assert isinstance(harness.change("alice", DeleteNode("/")), Denied)
 
 
 def test_session_end_notifies_each_watch() -> None:

@@ -7,11 +7,11 @@ from typing import Any
 
 import pytest
 
-from tests.agreement.locks.desk import LockDesk
+from tests.agreement.locks.harness import LockHarness
 from tests.oracles import documents
 
 
-def answer(desk: LockDesk, step: Mapping[str, Any]) -> Any:
+def answer(harness: LockHarness, step: Mapping[str, Any]) -> Any:
     """What the table answers to one step."""
     session, lock, mode = (
         step.get("session", ""),
@@ -20,17 +20,17 @@ def answer(desk: LockDesk, step: Mapping[str, Any]) -> Any:
     )
     match step["op"]:
         case "try":
-            return desk.got(session, lock, mode)
+            return harness.got(session, lock, mode)
         case "release":
-            return desk.give(session, lock, mode)
+            return harness.give(session, lock, mode)
         case "release all":
-            for claim in desk.machine.claims_of(desk.lease(session)):
-                assert desk.give(session, claim.lock, claim.mode, all=True)
+            for claim in harness.machine.claims_of(harness.lease(session)):
+                assert harness.give(session, claim.lock, claim.mode, all=True)
         case "end":
-            desk.lease(session)
-            desk.end(session)
+            harness.lease(session)
+            harness.end(session)
         case "holders":
-            return list(map(list, desk.holders(lock)))
+            return list(map(list, harness.holders(lock)))
         case other:
             raise ValueError(f"op is {other!r}: this table has no such step")
     return None
@@ -40,6 +40,6 @@ def answer(desk: LockDesk, step: Mapping[str, Any]) -> Any:
 def test_modes_counts_upgrades_and_ends_of_sessions_are_those_of_a_real_server(
     run: list[dict[str, Any]],
 ) -> None:
-    desk = LockDesk(ttl=1000.0)
+    harness = LockHarness(ttl=1000.0)
     for number, step in enumerate(run):
-        assert answer(desk, step) == step.get("result"), f"step {number}: {step}"
+        assert answer(harness, step) == step.get("result"), f"step {number}: {step}"

@@ -22,7 +22,7 @@ from lessons.agreement.replicated_kv import (
     Txn,
     prefix_end,
 )
-from tests.agreement.locks.desk import LockDesk
+from tests.agreement.locks.harness import LockHarness
 
 STEPS = st.lists(
     st.tuples(
@@ -35,12 +35,12 @@ STEPS = st.lists(
 )
 
 
-def walk(desk: LockDesk, steps: list[tuple[str, str, str, str]]) -> Any:
+def walk(harness: LockHarness, steps: list[tuple[str, str, str, str]]) -> Any:
     """Take the steps one by one, and let the caller look after each."""
     for what, session, lock, mode in steps:
         match what:
             case "take" | "wait":
-                desk.take(
+                harness.take(
                     session,
                     lock,
                     mode,
@@ -48,17 +48,17 @@ def walk(desk: LockDesk, steps: list[tuple[str, str, str, str]]) -> Any:
                     delay=1.0 if session == "z" else 0.0,
                 )
             case "give":
-                desk.give(session, lock, mode)
+                harness.give(session, lock, mode)
             case "end":
-                desk.lease(session)
-                desk.end(session)
+                harness.lease(session)
+                harness.end(session)
             case "time":
-                desk.time += 4.0
-                desk.do(KeepAlive(desk.lease("x")))
-                desk.leases = {
+                harness.time += 4.0
+                harness.do(KeepAlive(harness.lease("x")))
+                harness.leases = {
                     name: each
-                    for name, each in desk.leases.items()
-                    if each in desk.machine.leases.all
+                    for name, each in harness.leases.items()
+                    if each in harness.machine.leases.all
                 }
         yield
 
@@ -67,14 +67,14 @@ def walk(desk: LockDesk, steps: list[tuple[str, str, str, str]]) -> Any:
 def test_exclusive_holders_are_alone_and_tokens_increase(
     steps: list[tuple[str, str, str, str]],
 ) -> None:
-    desk, highest, known = (
-        LockDesk(),
+    harness, highest, known = (
+        LockHarness(),
         {"a": 0, "b": 0},
         set[tuple[str, int, str, int]](),
     )
-    for _ in walk(desk, steps):
+    for _ in walk(harness, steps):
         for lock in "ab":
-            held = [claim for claim in desk.claims(lock) if claim.count]
+            held = [claim for claim in harness.claims(lock) if claim.count]
             exclusive = {claim.lease for claim in held if claim.mode == "exclusive"}
             assert not exclusive or len({claim.lease for claim in held}) == 1
             fresh = [
@@ -91,122 +91,126 @@ def test_exclusive_holders_are_alone_and_tokens_increase(
 def test_snapshot_includes_locks_queues_and_sessions(
     steps: list[tuple[str, str, str, str]],
 ) -> None:
-    desk, copy = LockDesk(), LockMachine()
-    for _ in walk(desk, steps):
+    harness, copy = LockHarness(), LockMachine()
+    for _ in walk(harness, steps):
         pass
-    copy.restore(desk.machine.snapshot())
-    assert copy.snapshot() == desk.machine.snapshot()
-    assert copy.claims() == desk.machine.claims()
+    copy.restore(harness.machine.snapshot())
+    assert copy.snapshot() == harness.machine.snapshot()
+    assert copy.claims() == harness.machine.claims()
 
 
 def test_the_token_is_the_revision_of_the_grant() -> None:
-    desk = LockDesk()
-    assert desk.take("x") == Claimed(desk.leases["x"], 1, 1)
-    desk.do(Put("other", "1"))
-    desk.take("y", wait=True)
-    desk.give("x")
-    assert [(claim.token, claim.asked) for claim in desk.claims()] == [(4, 3)]
+    harness = LockHarness()
+    assert harness.take("x") == Claimed(harness.leases["x"], 1, 1)
+    harness.do(Put("other", "1"))
+    harness.take("y", wait=True)
+    harness.give("x")
+    assert [(claim.token, claim.asked) for claim in harness.claims()] == [(4, 3)]
 
 
 def test_failed_try_lock_reports_the_holder_and_changes_nothing() -> None:
-    desk = LockDesk()
-    desk.take("x", note="nightly report")
-    before = desk.revision
-    refused = desk.take("y")
+    harness = LockHarness()
+    harness.take("x", note="nightly report")
+    before = harness.revision
+    refused = harness.take("y")
     assert isinstance(refused, Occupied) and [
         claim.note for claim in refused.claims
     ] == ["nightly report"]
-    assert desk.revision == before and len(desk.claims()) == 1
+    assert harness.revision == before and len(harness.claims()) == 1
 
 
 def test_queue_advances_on_release_expiry_and_withdrawal() -> None:
-    desk = LockDesk()
+    harness = LockHarness()
     for session in "xyzuv":
-        desk.take(session, mode="shared" if session in "uv" else "exclusive", wait=True)
-    desk.give("x")
-    assert desk.holders() == [("y", "exclusive")]
-    desk.time = 10.0  # all are over but those that live on
-    revision = desk.revision
-    desk.do(Get("a"))
-    assert desk.claims() == () and desk.revision > revision
+        harness.take(
+            session, mode="shared" if session in "uv" else "exclusive", wait=True
+        )
+    harness.give("x")
+    assert harness.holders() == [("y", "exclusive")]
+    harness.time = 10.0  # all are over but those that live on
+    revision = harness.revision
+    harness.do(Get("a"))
+    assert harness.claims() == () and harness.revision > revision
     for session in "xyuv":
-        desk.leases.pop(session)
-        desk.take(session, mode="exclusive" if session == "y" else "shared", wait=True)
-    assert desk.holders() == [("x", "shared")]
-    assert desk.give("y")  # it leaves the line, and those behind it enter
-    assert desk.holders() == [("u", "shared"), ("v", "shared"), ("x", "shared")]
+        harness.leases.pop(session)
+        harness.take(
+            session, mode="exclusive" if session == "y" else "shared", wait=True
+        )
+    assert harness.holders() == [("x", "shared")]
+    assert harness.give("y")  # it leaves the line, and those behind it enter
+    assert harness.holders() == [("u", "shared"), ("v", "shared"), ("x", "shared")]
 
 
 def test_locks_are_reentrant() -> None:
-    desk = LockDesk()
-    assert desk.got("x") and desk.got("x") and desk.got("x")
-    assert desk.give("x") and not desk.got("y")
-    assert desk.give("x", all=True) and desk.got("y")
-    told = desk.do(Release("a", "exclusive", desk.lease("x")))
-    assert isinstance(told, NotHeld) and told.claims[0].lease == desk.leases["y"]
+    harness = LockHarness()
+    assert harness.got("x") and harness.got("x") and harness.got("x")
+    assert harness.give("x") and not harness.got("y")
+    assert harness.give("x", all=True) and harness.got("y")
+    told = harness.do(Release("a", "exclusive", harness.lease("x")))
+    assert isinstance(told, NotHeld) and told.claims[0].lease == harness.leases["y"]
 
 
 def test_upgrade_and_downgrade() -> None:
-    desk = LockDesk()
+    harness = LockHarness()
     assert (
-        desk.got("x", mode="shared")
-        and desk.got("y", mode="shared")
-        and not desk.got("x")
+        harness.got("x", mode="shared")
+        and harness.got("y", mode="shared")
+        and not harness.got("x")
     )
-    assert desk.take("x", wait=True).token == 0
-    refused = desk.take("y", wait=True)
+    assert harness.take("x", wait=True).token == 0
+    refused = harness.take("y", wait=True)
     assert refused == Denied(
         "another holder of 'a' waits for you: release it, then ask again"
     )
-    desk.take("z", mode="shared", wait=True)
-    desk.give("y", mode="shared")
-    assert desk.holders() == [
+    harness.take("z", mode="shared", wait=True)
+    harness.give("y", mode="shared")
+    assert harness.holders() == [
         ("x", "exclusive"),
         ("x", "shared"),
     ]  # Ahead of z, which arrived later.
-    desk.give("x")
-    assert desk.holders() == [("x", "shared"), ("z", "shared")]
+    harness.give("x")
+    assert harness.holders() == [("x", "shared"), ("z", "shared")]
 
 
 def test_lock_delay_applies_after_expiry() -> None:
-    desk = LockDesk()
-    desk.take("x", delay=5.0)
-    desk.time = 9.0
-    desk.take("y", wait=True)
-    old, desk.time = desk.leases["x"], 10.0
-    assert not desk.got("z") and desk.holders() == [("nobody", "exclusive")]
-    assert isinstance(desk.do(Release("a", "exclusive", old)), NotHeld)
+    harness = LockHarness()
+    harness.take("x", delay=5.0)
+    harness.time = 9.0
+    harness.take("y", wait=True)
+    old, harness.time = harness.leases["x"], 10.0
+    assert not harness.got("z") and harness.holders() == [("nobody", "exclusive")]
+    assert isinstance(harness.do(Release("a", "exclusive", old)), NotHeld)
     assert (
-        desk.do(KeepAlive(old))
+        harness.do(KeepAlive(old))
         == LeaseNotFound(old)
-        == desk.do(Acquire("a", lease=old))
+        == harness.do(Acquire("a", lease=old))
     )
-    desk.time = 15.0
-    desk.do(Get("a"))
-    assert desk.holders() == [("y", "exclusive")]
+    harness.time = 15.0
+    harness.do(Get("a"))
+    assert harness.holders() == [("y", "exclusive")]
 
 
 def test_a_release_has_no_delay() -> None:
-    desk = LockDesk()
-    desk.take("x", delay=5.0)
-    desk.end("x")
-    assert desk.got("y")
+    harness = LockHarness()
+    harness.take("x", delay=5.0)
+    harness.end("x")
+    assert harness.got("y")
 
 
 def test_failed_acquire_does_not_create_a_session() -> None:
-    desk = LockDesk()
-    told = desk.do(Acquire("a", ttl=2.0))
-    assert desk.machine.leases.all[told.lease].ttl == 2.0
+    harness = LockHarness()
+    told = harness.do(Acquire("a", ttl=2.0))
+    assert harness.machine.leases.all[told.lease].ttl == 2.0
     assert (
-        isinstance(desk.do(Acquire("a")), Occupied)
-        and len(desk.machine.leases.all) == 1
+        isinstance(harness.do(Acquire("a")), Occupied)
+        and len(harness.machine.leases.all) == 1
     )
 
 
 def test_plain_writes_cannot_modify_claims() -> None:
-    desk = LockDesk()
-    desk.take("x")
-    key = desk.keys[0]
+    harness = LockHarness()
+    harness.take("x")
+    key = harness.keys[0]
     denied = Denied(
         "keys that begin with locks/ are written by Acquire and Release alone"
     )
@@ -217,50 +221,52 @@ def test_plain_writes_cannot_modify_claims() -> None:
         Delete("a", "z"),
         Delete("locks/b", "locks/c"),
     ):
-        assert desk.do(step) == desk.do(Txn(then=(step,))) == denied
+        assert harness.do(step) == harness.do(Txn(then=(step,))) == denied
     assert (
-        desk.do(Delete("m", "z")).count == 0
-        and desk.do(Get("", "")).records[0].key == key
+        harness.do(Delete("m", "z")).count == 0
+        and harness.do(Get("", "")).records[0].key == key
     )
 
 
 def test_grant_succeeds_in_a_full_store() -> None:
-    desk = LockDesk(size=200)
-    desk.take("x")
-    desk.take("y", wait=True)
-    desk.do(Put("k", "v" * (200 - desk.machine.keyspace.size - 1)))
-    assert isinstance(desk.do(Put("l", "v")), Denied)
-    desk.give("x")
-    assert desk.holders() == [("y", "exclusive")]
+    harness = LockHarness(size=200)
+    harness.take("x")
+    harness.take("y", wait=True)
+    harness.do(Put("k", "v" * (200 - harness.machine.keyspace.size - 1)))
+    assert isinstance(harness.do(Put("l", "v")), Denied)
+    harness.give("x")
+    assert harness.holders() == [("y", "exclusive")]
 
 
 def test_claims_are_bounded(monkeypatch: pytest.MonkeyPatch) -> None:
     for limit in ("MAX_WAITERS", "MAX_COUNT"):
         monkeypatch.setattr(f"lessons.agreement.locks.state_machine.{limit}", 2)
-    desk = LockDesk()
-    assert desk.got("x") and desk.got("x") and isinstance(desk.take("x"), Denied)
-    desk.take("y", wait=True)
-    assert isinstance(desk.take("y", wait=True), Denied) and isinstance(
-        desk.take("z", wait=True), Denied
+    harness = LockHarness()
+    assert (
+        harness.got("x") and harness.got("x") and isinstance(harness.take("x"), Denied)
     )
-    assert len(desk.claims()) == 2
+    harness.take("y", wait=True)
+    assert isinstance(harness.take("y", wait=True), Denied) and isinstance(
+        harness.take("z", wait=True), Denied
+    )
+    assert len(harness.claims()) == 2
 
 
 def test_all_locks_can_be_listed() -> None:
-    desk = LockDesk()
+    harness = LockHarness()
     for lock in ("a", "a/b", "b"):
-        desk.take("x", lock)
-    assert [claim.lock for claim in desk.ask(ListLockHolders()).claims] == [
+        harness.take("x", lock)
+    assert [claim.lock for claim in harness.ask(ListLockHolders()).claims] == [
         "a",
         "a/b",
         "b",
     ]
-    assert [claim.lock for claim in desk.claims("a")] == ["a"] and desk.claims()[
+    assert [claim.lock for claim in harness.claims("a")] == ["a"] and harness.claims()[
         0
     ].left == 10.0
     assert (
-        desk.do(Get("locks/", prefix_end("locks/"))).records[0].lease
-        == desk.leases["x"]
+        harness.do(Get("locks/", prefix_end("locks/"))).records[0].lease
+        == harness.leases["x"]
     )
 
 

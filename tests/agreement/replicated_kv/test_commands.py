@@ -46,7 +46,7 @@ from lessons.agreement.replicated_kv.validation import (
     BadCommand,
     Limits,
 )
-from tests.agreement.replicated_kv.desk import Desk
+from tests.agreement.replicated_kv.harness import Harness
 
 TEXTS = st.text(
     st.characters(), max_size=20
@@ -291,13 +291,13 @@ BAD_TEXTS = [
 def test_invalid_command_is_denied_without_effect(text: str, words: str) -> None:
     with pytest.raises(BadCommand, match=words) as raised:
         from_text(text, Command)
-    desk = Desk()
-    desk.do(Put("x", "0"))
-    before = desk.machine.snapshot()
-    answer = from_text(desk.machine.apply(text), object)
+    harness = Harness()
+    harness.do(Put("x", "0"))
+    before = harness.machine.snapshot()
+    answer = from_text(harness.machine.apply(text), object)
     assert answer == Denied(str(raised.value)) and len(answer.reason) < 400
-    desk.machine.executed -= 1
-    assert desk.machine.snapshot() == before
+    harness.machine.executed -= 1
+    assert harness.machine.snapshot() == before
 
 
 def test_encoding_omits_default_fields() -> None:
@@ -343,12 +343,12 @@ def test_oversized_text_is_rejected_before_parsing() -> None:
     )
 )
 def test_arbitrary_json_does_not_crash_the_state_machine(data: Any) -> None:
-    desk = Desk()
+    harness = Harness()
     for wrapped in (
         data,
         {"type": "Put", "key": data, "value": data},
         {"type": "Txn", "then": data},
     ):
-        from_text(desk.machine.apply(json.dumps(wrapped)), object)
-        from_text(desk.machine.answer(json.dumps(wrapped)), object)
-    assert set(map(type, desk.keys)) <= {str}
+        from_text(harness.machine.apply(json.dumps(wrapped)), object)
+        from_text(harness.machine.answer(json.dumps(wrapped)), object)
+    assert set(map(type, harness.keys)) <= {str}

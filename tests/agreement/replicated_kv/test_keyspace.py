@@ -38,80 +38,82 @@ from lessons.agreement.replicated_kv.validation import (
     MAX_VALUE_LENGTH,
     Limits,
 )
-from tests.agreement.replicated_kv.desk import Desk
+from tests.agreement.replicated_kv.harness import Harness
 
 
 def test_put_creates_and_updates_a_key() -> None:
-    desk = Desk()
-    assert desk.do(Put("x", "1")) == Changed(1, 1)
-    assert desk.do(Put("y", b"\x00\xff")) == Changed(2, 1)
-    assert desk.do(Put("x", "2")) == Changed(3, 1)
-    assert desk.ask(Get("x")) == RangeResponse(3, (Record("x", "2", 1, 3, 2),))
-    assert desk.ask(Get("y")) == RangeResponse(3, (Record("y", b"\x00\xff", 2, 2, 1),))
+    harness = Harness()
+    assert harness.do(Put("x", "1")) == Changed(1, 1)
+    assert harness.do(Put("y", b"\x00\xff")) == Changed(2, 1)
+    assert harness.do(Put("x", "2")) == Changed(3, 1)
+    assert harness.ask(Get("x")) == RangeResponse(3, (Record("x", "2", 1, 3, 2),))
+    assert harness.ask(Get("y")) == RangeResponse(
+        3, (Record("y", b"\x00\xff", 2, 2, 1),)
+    )
 
 
 def test_append_that_forms_a_surrogate_pair_is_denied() -> None:
-    desk = Desk()
-    desk.do(Put("x", "\ud83d"))
-    assert isinstance(desk.do(Append("x", "\ude00")), Denied)
-    assert desk.ask(Get("x")) == RangeResponse(1, (Record("x", "\ud83d", 1, 1, 1),))
+    harness = Harness()
+    harness.do(Put("x", "\ud83d"))
+    assert isinstance(harness.do(Append("x", "\ude00")), Denied)
+    assert harness.ask(Get("x")) == RangeResponse(1, (Record("x", "\ud83d", 1, 1, 1),))
 
 
 def test_reading_a_missing_key_finds_nothing() -> None:
-    desk = Desk()
-    assert desk.ask(Get("x")) == desk.do(Get("x")) == RangeResponse(0, ())
-    assert desk.revision == 0 and desk.events == []
+    harness = Harness()
+    assert harness.ask(Get("x")) == harness.do(Get("x")) == RangeResponse(0, ())
+    assert harness.revision == 0 and harness.events == []
 
 
 def test_recreated_key_has_a_new_create_revision() -> None:
-    desk = Desk()
-    desk.do(Put("x", "1"))
-    assert desk.do(Delete("x")) == Changed(2, 1)
-    desk.do(Put("x", "2"))
-    assert desk.ask(Get("x")).records == (Record("x", "2", 3, 3, 1),)
+    harness = Harness()
+    harness.do(Put("x", "1"))
+    assert harness.do(Delete("x")) == Changed(2, 1)
+    harness.do(Put("x", "2"))
+    assert harness.ask(Get("x")).records == (Record("x", "2", 3, 3, 1),)
 
 
 def test_deleting_a_missing_key_creates_no_revision() -> None:
-    desk = Desk()
-    desk.do(Put("x", "1"))
-    assert desk.do(Delete("y")) == Changed(1, 0)
-    assert desk.revision == 1
+    harness = Harness()
+    harness.do(Put("x", "1"))
+    assert harness.do(Delete("y")) == Changed(1, 0)
+    assert harness.revision == 1
 
 
 def test_a_range_is_deleted_as_one_revision() -> None:
-    desk = Desk()
+    harness = Harness()
     for key in ("a", "b/1", "b/2", "c"):
-        desk.do(Put(key, "1"))
-    assert desk.do(Delete("b/", prefix_end("b/"))) == Changed(5, 2)
-    assert desk.keys == ["a", "c"]
-    assert desk.events[-2:] == [Event(5, "b/1", None), Event(5, "b/2", None)]
+        harness.do(Put(key, "1"))
+    assert harness.do(Delete("b/", prefix_end("b/"))) == Changed(5, 2)
+    assert harness.keys == ["a", "c"]
+    assert harness.events[-2:] == [Event(5, "b/1", None), Event(5, "b/2", None)]
 
 
 def test_range_read_is_ordered_and_limited() -> None:
-    desk = Desk()
+    harness = Harness()
     for key in ("b", "é", "a", "c", "B"):
-        desk.do(Put(key, "1"))
-    assert [record.key for record in desk.ask(Get("", "")).records] == [
+        harness.do(Put(key, "1"))
+    assert [record.key for record in harness.ask(Get("", "")).records] == [
         "B",
         "a",
         "b",
         "c",
         "é",
     ]
-    some = desk.ask(Get("a", "", limit=2))
+    some = harness.ask(Get("a", "", limit=2))
     assert [record.key for record in some.records] == ["a", "b"] and some.more
-    assert not desk.ask(Get("a", "", limit=4)).more
-    assert [record.key for record in desk.ask(Get("a", "c")).records] == ["a", "b"]
+    assert not harness.ask(Get("a", "", limit=4)).more
+    assert [record.key for record in harness.ask(Get("a", "c")).records] == ["a", "b"]
 
 
 def test_append_concatenates_strings_and_bytes() -> None:
-    desk = Desk()
-    assert desk.do(Append("x", "milk")) == Changed(1, 1)
-    assert desk.do(Append("x", "eggs")) == Changed(2, 1)
-    assert desk.ask(Get("x")).records == (Record("x", "milkeggs", 1, 2, 2),)
-    desk.do(Append("b", b"1"))
-    desk.do(Append("b", b"2"))
-    assert desk.value("b") == b"12"
+    harness = Harness()
+    assert harness.do(Append("x", "milk")) == Changed(1, 1)
+    assert harness.do(Append("x", "eggs")) == Changed(2, 1)
+    assert harness.ask(Get("x")).records == (Record("x", "milkeggs", 1, 2, 2),)
+    harness.do(Append("b", b"1"))
+    harness.do(Append("b", b"2"))
+    assert harness.value("b") == b"12"
 
 
 @pytest.mark.parametrize(
@@ -128,39 +130,39 @@ def test_append_concatenates_strings_and_bytes() -> None:
     ids=["kinds", "length", "put", "append"],
 )
 def test_denied_operation_changes_nothing(step: Any, words: str) -> None:
-    desk = Desk(size=50_000)
-    desk.do(Put("x", "1"))
+    harness = Harness(size=50_000)
+    harness.do(Put("x", "1"))
     for asked in (step, Txn(then=(Put("a", "1"), Delete("b"), step))):
-        answer = desk.do(asked)
+        answer = harness.do(asked)
         assert isinstance(answer, Denied)
         assert (
-            desk.revision,
-            desk.keys,
-            desk.value("x"),
-            desk.machine.keyspace.size,
+            harness.revision,
+            harness.keys,
+            harness.value("x"),
+            harness.machine.keyspace.size,
         ) == (1, ["x"], "1", 2)
-    assert words in desk.do(step).reason
+    assert words in harness.do(step).reason
 
 
 def test_freed_space_is_reusable() -> None:
-    desk = Desk(size=10)
-    assert isinstance(desk.do(Put("x", "123456789")), Changed)
-    assert isinstance(desk.do(Put("y", "1")), Denied)
-    assert isinstance(desk.do(Put("x", "1")), Changed)
-    assert isinstance(desk.do(Put("y", "1234567")), Changed)
-    assert isinstance(desk.do(Put("y", "12345678")), Denied)
-    desk.do(Delete("x"))
-    assert isinstance(desk.do(Put("y", "12345678")), Changed)
+    harness = Harness(size=10)
+    assert isinstance(harness.do(Put("x", "123456789")), Changed)
+    assert isinstance(harness.do(Put("y", "1")), Denied)
+    assert isinstance(harness.do(Put("x", "1")), Changed)
+    assert isinstance(harness.do(Put("y", "1234567")), Changed)
+    assert isinstance(harness.do(Put("y", "12345678")), Denied)
+    harness.do(Delete("x"))
+    assert isinstance(harness.do(Put("y", "12345678")), Changed)
 
 
 # Events
 
 
 def test_every_change_is_an_event_with_its_revision() -> None:
-    desk = Desk()
-    desk.do(Put("x", "1"))
-    desk.do(Txn(then=(Put("y", "2"), Delete("x"), Append("z", "3"))))
-    assert desk.events == [
+    harness = Harness()
+    harness.do(Put("x", "1"))
+    harness.do(Txn(then=(Put("y", "2"), Delete("x"), Append("z", "3"))))
+    assert harness.events == [
         Event(1, "x", Record("x", "1", 1, 1)),
         Event(2, "y", Record("y", "2", 2, 2)),
         Event(2, "x", None),
@@ -169,47 +171,47 @@ def test_every_change_is_an_event_with_its_revision() -> None:
 
 
 def test_events_are_filtered_by_revision_and_range() -> None:
-    desk = Desk()
+    harness = Harness()
     for number in range(1, 7):
-        desk.do(Put("ab"[number % 2], str(number)))
-    since = desk.machine.keyspace.since
+        harness.do(Put("ab"[number % 2], str(number)))
+    since = harness.machine.keyspace.since
     assert [event.revision for event in since(1, "", "", 99)[1]] == [1, 2, 3, 4, 5, 6]
     assert since(3, "a", None, 99) == (
         6,
-        tuple(event for event in desk.events if event.key == "a")[1:],
+        tuple(event for event in harness.events if event.key == "a")[1:],
     )
     assert since(7, "", "", 99) == (6, ())
 
 
 def test_event_batches_contain_whole_revisions() -> None:
-    desk = Desk()
-    desk.do(Put("a", "1"))
-    desk.do(Txn(then=(Put("a", "2"), Put("b", "2"), Put("c", "2"))))
-    desk.do(Put("a", "3"))
-    since = desk.machine.keyspace.since
-    assert since(1, "", "", 2) == (2, tuple(desk.events[:4]))
-    assert since(1, "", "", 1) == (1, tuple(desk.events[:1]))
-    assert since(2, "", "", 1) == (2, tuple(desk.events[1:4]))
-    assert since(1, "b", None, 1) == (2, (desk.events[2],))
+    harness = Harness()
+    harness.do(Put("a", "1"))
+    harness.do(Txn(then=(Put("a", "2"), Put("b", "2"), Put("c", "2"))))
+    harness.do(Put("a", "3"))
+    since = harness.machine.keyspace.since
+    assert since(1, "", "", 2) == (2, tuple(harness.events[:4]))
+    assert since(1, "", "", 1) == (1, tuple(harness.events[:1]))
+    assert since(2, "", "", 1) == (2, tuple(harness.events[1:4]))
+    assert since(1, "b", None, 1) == (2, (harness.events[2],))
 
 
 def test_compaction_discards_whole_revisions() -> None:
-    desk = Desk(events=4)
-    desk.do(Txn(then=(Put("a", "1"), Put("b", "1"), Put("c", "1"))))
-    desk.do(Put("a", "2"))
-    assert desk.machine.keyspace.compacted == 0 and len(desk.events) == 4
-    desk.do(Put("a", "3"))
-    assert desk.machine.keyspace.compacted == 1
-    assert [event.revision for event in desk.events] == [2, 3]
+    harness = Harness(events=4)
+    harness.do(Txn(then=(Put("a", "1"), Put("b", "1"), Put("c", "1"))))
+    harness.do(Put("a", "2"))
+    assert harness.machine.keyspace.compacted == 0 and len(harness.events) == 4
+    harness.do(Put("a", "3"))
+    assert harness.machine.keyspace.compacted == 1
+    assert [event.revision for event in harness.events] == [2, 3]
 
 
 def test_revision_larger_than_the_history_is_compacted_immediately() -> None:
-    desk = Desk(events=2)
-    desk.do(Put("a", "0"))
-    desk.do(Txn(then=(Put("a", "1"), Put("b", "1"), Put("c", "1"))))
-    assert desk.machine.keyspace.compacted == 2 and desk.events == []
-    desk.do(Put("a", "2"))
-    assert desk.machine.keyspace.compacted == 2 and len(desk.events) == 1
+    harness = Harness(events=2)
+    harness.do(Put("a", "0"))
+    harness.do(Txn(then=(Put("a", "1"), Put("b", "1"), Put("c", "1"))))
+    assert harness.machine.keyspace.compacted == 2 and harness.events == []
+    harness.do(Put("a", "2"))
+    assert harness.machine.keyspace.compacted == 2 and len(harness.events) == 1
 
 
 # Long answers
@@ -221,42 +223,42 @@ WIDEST = "\U0001f4a1"  # a character that JSON writes with twelve
 def test_large_range_is_paged(
     letter: str,
 ) -> None:
-    desk = Desk()
+    harness = Harness()
     for number in range(30):
-        desk.do(Put(f"k{number:02}", letter * MAX_VALUE_LENGTH))
+        harness.do(Put(f"k{number:02}", letter * MAX_VALUE_LENGTH))
     read: list[str] = []
     more = True
     while more:
-        found = desk.ask(Get(f"{read[-1]}!" if read else "", ""))
+        found = harness.ask(Get(f"{read[-1]}!" if read else "", ""))
         read += [record.key for record in found.records]
         more = found.more
         assert found.records and len(to_text(found)) <= MAX_TEXT_LENGTH
-    assert read == desk.keys
+    assert read == harness.keys
 
 
 def test_single_record_always_fits_in_a_response() -> None:
-    desk = Desk()
-    desk.do(Put(WIDEST * MAX_KEY_LENGTH, WIDEST * MAX_VALUE_LENGTH))
-    assert len(desk.ask(Get("", "")).records) == 1
+    harness = Harness()
+    harness.do(Put(WIDEST * MAX_KEY_LENGTH, WIDEST * MAX_VALUE_LENGTH))
+    assert len(harness.ask(Get("", "")).records) == 1
 
 
 def test_transaction_with_an_oversized_response_is_rolled_back() -> None:
-    desk = Desk()
+    harness = Harness()
     for number in range(20):
-        desk.do(Put(f"k{number:02}", "x" * MAX_VALUE_LENGTH))
-    answer = desk.do(Txn(then=(Put("a", "1"), Get("k00", "k10"), Get("k10", "k99"))))
+        harness.do(Put(f"k{number:02}", "x" * MAX_VALUE_LENGTH))
+    answer = harness.do(Txn(then=(Put("a", "1"), Get("k00", "k10"), Get("k10", "k99"))))
     assert answer == Denied(
         "the steps read more than 990,000 characters: read fewer keys"
     )
-    assert desk.value("a") is None
-    assert desk.do(Txn(then=(Put("a", "1"), Get("k00", "k10")))).succeeded
+    assert harness.value("a") is None
+    assert harness.do(Txn(then=(Put("a", "1"), Get("k00", "k10")))).succeeded
 
 
 def test_large_events_are_paged_by_revision() -> None:
-    desk = Desk()
+    harness = Harness()
     for number in range(40):
-        desk.do(Put(f"k{number:02}", "x" * MAX_VALUE_LENGTH))
-    keyspace, told, since = desk.machine.keyspace, list[Event](), 1
+        harness.do(Put(f"k{number:02}", "x" * MAX_VALUE_LENGTH))
+    keyspace, told, since = harness.machine.keyspace, list[Event](), 1
     while since <= keyspace.revision:
         last, events = keyspace.since(since, "", "", 100)
         assert (
@@ -264,27 +266,29 @@ def test_large_events_are_paged_by_revision() -> None:
         )
         told += events
         since = last + 1
-    assert told == desk.events and len(told) == 40
+    assert told == harness.events and len(told) == 40
 
 
 def test_revision_larger_than_a_response_is_compacted_immediately() -> None:
-    desk = Desk()
+    harness = Harness()
     keys = [f"k{number:02}" for number in range(20)]
     for key in keys:
-        desk.do(Put(key, "x" * (MAX_VALUE_LENGTH - 1)))
-    desk.do(Txn(then=tuple(Append(key, "y") for key in keys)))
-    assert desk.machine.keyspace.compacted == desk.revision and desk.events == []
-    desk.do(Put("a", "2"))
-    assert [event.key for event in desk.events] == ["a"]
+        harness.do(Put(key, "x" * (MAX_VALUE_LENGTH - 1)))
+    harness.do(Txn(then=tuple(Append(key, "y") for key in keys)))
+    assert (
+        harness.machine.keyspace.compacted == harness.revision and harness.events == []
+    )
+    harness.do(Put("a", "2"))
+    assert [event.key for event in harness.events] == ["a"]
 
 
 def test_lease_status_truncates_its_keys() -> None:
-    desk = Desk()
-    lease = desk.do(Grant(9.0)).lease
+    harness = Harness()
+    lease = harness.do(Grant(9.0)).lease
     keys = [f"{number:03}".ljust(MAX_KEY_LENGTH, WIDEST) for number in range(200)]
     for key in keys:
-        desk.do(Put(key, "", lease))
-    told = desk.ask(LeaseStatus(lease))
+        harness.do(Put(key, "", lease))
+    told = harness.ask(LeaseStatus(lease))
     assert told.more and list(told.keys) == keys[: len(told.keys)]
 
 
@@ -392,17 +396,17 @@ def test_restored_machine_behaves_identically(steps: list[Any], at: int) -> None
 
 @given(st.lists(STEPS, max_size=6))
 def test_replaying_events_reproduces_the_store(steps: list[Any]) -> None:
-    desk = Desk()
+    harness = Harness()
     for step in steps:
-        desk.do(step)
+        harness.do(step)
     values: dict[str, Any] = {}
-    for event in desk.events:
+    for event in harness.events:
         values[event.key] = event.record
     assert {
         key: record for key, record in values.items() if record
-    } == desk.machine.keyspace.records
+    } == harness.machine.keyspace.records
     assert all(covers("", "", key) for key in values)
 
 
 def test_empty_transaction_creates_no_revision() -> None:
-    assert Desk().do(Txn()) == TxnResponse(0, True, ())
+    assert Harness().do(Txn()) == TxnResponse(0, True, ())

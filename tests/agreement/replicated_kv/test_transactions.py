@@ -22,12 +22,12 @@ from lessons.agreement.replicated_kv.responses import (
     Record,
     TxnResponse,
 )
-from tests.agreement.replicated_kv.desk import Desk
+from tests.agreement.replicated_kv.harness import Harness
 
 
-def desk() -> Desk:
+def harness() -> Harness:
     """Write x at revisions 1 and 3, with a lease, and y at revision 2."""
-    made = Desk()
+    made = Harness()
     made.do(Put("x", "1"))
     made.do(Put("y", b"2"))
     lease = made.do(Grant(10.0)).lease
@@ -66,7 +66,7 @@ CONDITIONS = [
 def test_a_condition_decides_which_branch_is_taken(
     compare: Compare, holds: bool
 ) -> None:
-    made = desk()
+    made = harness()
     answer = made.do(Txn((compare,), (Put("a", "then"),), (Put("a", "otherwise"),)))
     assert answer == TxnResponse(4, holds, (Changed(4, 1),))
     assert made.value("a") == ("then" if holds else "otherwise")
@@ -80,11 +80,11 @@ def test_all_conditions_must_hold() -> None:
         ((true, false), False),
         ((false, true), False),
     ):
-        assert desk().do(Txn(compares)).succeeded is holds
+        assert harness().do(Txn(compares)).succeeded is holds
 
 
 def test_steps_share_a_revision_and_see_earlier_steps() -> None:
-    made = desk()
+    made = harness()
     answer = made.do(
         Txn(
             then=(
@@ -107,7 +107,7 @@ def test_steps_share_a_revision_and_see_earlier_steps() -> None:
 
 
 def test_read_only_transaction_creates_no_revision() -> None:
-    made = desk()
+    made = harness()
     assert made.do(Txn((), (Get("x"), Delete("none")))).revision == 3 == made.revision
 
 
@@ -119,7 +119,7 @@ FAILING: list[tuple[Step, object]] = [
 
 @pytest.mark.parametrize(("step", "answer"), FAILING, ids=["no lease", "other kind"])
 def test_failed_step_rolls_back_the_transaction(step: Step, answer: object) -> None:
-    made = desk()
+    made = harness()
     before = made.machine.snapshot()
     assert (
         made.do(Txn(then=(Put("a", "1"), Delete("x"), Put("b", "2"), step))) == answer
@@ -130,7 +130,7 @@ def test_failed_step_rolls_back_the_transaction(step: Step, answer: object) -> N
 
 
 def test_compare_and_swap_is_a_transaction() -> None:
-    made = desk()
+    made = harness()
 
     def swap(old: str | None, new: str) -> bool:
         return bool(

@@ -13,7 +13,7 @@ from lessons.foundations.simulation.study.pool.naive import NaiveThreadPool
 from lessons.foundations.simulation.study.pool.workload import JobClient
 from lessons.sim import Simulation
 
-PATIENCE = 20.0
+TIMEOUT = 20.0
 SEEDS = range(50)
 
 
@@ -49,7 +49,7 @@ def test_exceptions_kill_all_threads_of_the_naive_pool() -> None:
     for _ in range(4):
         pool.submit(bad)
     for thread in pool.threads:
-        thread.join(PATIENCE)
+        thread.join(TIMEOUT)
     assert not any(thread.is_alive() for thread in pool.threads)
     assert not pool.submit(int).done(), "and nobody is left to do it"
 
@@ -57,7 +57,7 @@ def test_exceptions_kill_all_threads_of_the_naive_pool() -> None:
 @pytest.mark.extended
 def test_naive_pool_has_an_unbounded_queue(gate: Event) -> None:
     pool = NaiveThreadPool(1)
-    pool.submit(gate.wait, PATIENCE)
+    pool.submit(gate.wait, TIMEOUT)
     for _ in range(10_000):
         pool.submit(int)
     assert pool.jobs.qsize() >= 10_000
@@ -66,14 +66,14 @@ def test_naive_pool_has_an_unbounded_queue(gate: Event) -> None:
 def test_naive_pool_cannot_shut_down_while_a_job_blocks(gate: Event) -> None:
     pool = NaiveThreadPool(1)
     begun: Future[None] = Future()
-    pool.submit(lambda: (begun.set_result(None), gate.wait(PATIENCE)))
-    begun.result(PATIENCE)
+    pool.submit(lambda: (begun.set_result(None), gate.wait(TIMEOUT)))
+    begun.result(TIMEOUT)
     closer = Thread(target=pool.shutdown, daemon=True)
     closer.start()
     closer.join(0.01)
     assert closer.is_alive()
     gate.set()
-    closer.join(PATIENCE)
+    closer.join(TIMEOUT)
     assert not closer.is_alive()
 
 
@@ -85,12 +85,12 @@ def test_nested_job_deadlocks_the_naive_pool() -> None:
     def outer() -> int:
         inner = pool.submit(int)
         begun.set_result(inner)
-        return inner.result(PATIENCE)
+        return inner.result(TIMEOUT)
 
     pool.submit(outer)
-    inner = begun.result(PATIENCE)
+    inner = begun.result(TIMEOUT)
     assert pool.jobs.qsize() == 1, (
         "the inner job is queued behind the job that waits for it"
     )
     inner.cancel()  # end the deadlock from outside
-    pool.threads[0].join(PATIENCE)
+    pool.threads[0].join(TIMEOUT)

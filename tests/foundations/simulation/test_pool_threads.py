@@ -20,7 +20,7 @@ from lessons.foundations.simulation.pool.futures import (
 from lessons.foundations.simulation.pool.job_state import OverflowPolicy, Status
 from lessons.foundations.simulation.pool.thread_pool import ThreadPool
 
-PATIENCE = 20.0
+TIMEOUT = 20.0
 
 
 class Gate:
@@ -31,7 +31,7 @@ class Gate:
 
     def __call__(self) -> str:
         self.entered.set()
-        assert self.opened.wait(PATIENCE)
+        assert self.opened.wait(TIMEOUT)
         return "through"
 
 
@@ -55,7 +55,7 @@ def gate() -> Iterator[Gate]:
 def held(pool: ThreadPool, gate: Gate, **facts: Any) -> JobFuture[str]:
     """Occupy one worker."""
     handle = pool.submit(gate, **facts)
-    assert gate.entered.wait(PATIENCE)
+    assert gate.entered.wait(TIMEOUT)
     return handle
 
 
@@ -63,16 +63,16 @@ def at_the_door(pool: ThreadPool, number: int = 1) -> bool:
     """Wait until this many submitters are blocked."""
     with pool._changed:
         return pool._changed.wait_for(
-            lambda: len(pool._dispatcher.blocked) == number, PATIENCE
+            lambda: len(pool._dispatcher.blocked) == number, TIMEOUT
         )
 
 
 def alive_together(pool: ThreadPool, number: int) -> bool:
     """Return whether this many workers can run jobs concurrently."""
     barrier = Barrier(number + 1)
-    handles = [pool.submit(barrier.wait, PATIENCE) for _ in range(number)]
-    barrier.wait(PATIENCE)
-    return all(handle.result(PATIENCE) >= 0 for handle in handles)
+    handles = [pool.submit(barrier.wait, TIMEOUT) for _ in range(number)]
+    barrier.wait(TIMEOUT)
+    return all(handle.result(TIMEOUT) >= 0 for handle in handles)
 
 
 def in_thread(function: Callable[[], Any]) -> Future[Any]:
@@ -118,7 +118,7 @@ def test_future_of_a_fast_job_is_completed_once() -> None:
 
         def _settle(self, ended: Any) -> None:
             if not self._is_own_thread():
-                assert not wait(handles, PATIENCE).not_done
+                assert not wait(handles, TIMEOUT).not_done
             super()._settle(ended)
 
     with SlowSubmitter(1, 1) as pool:
@@ -167,7 +167,7 @@ def test_future_works_with_the_standard_library(gate: Gate) -> None:
         first, second, third = held(pool, gate), pool.submit(int), pool.submit(int)
         second.cancel()
         gate.opened.set()
-        assert wait([first, second, third], PATIENCE).not_done == set()
+        assert wait([first, second, third], TIMEOUT).not_done == set()
 
 
 # Bad jobs
@@ -186,7 +186,7 @@ ERRORS = (
 def test_any_exception_is_stored_in_the_future(error: BaseException) -> None:
     with ThreadPool(1, 4) as pool:
         handle = pool.submit(fail, error)
-        assert handle.exception(PATIENCE) is error
+        assert handle.exception(TIMEOUT) is error
         assert handle.record.reason == type(error).__name__
 
 
@@ -194,7 +194,7 @@ def test_after_a_hundred_exceptions_four_workers_are_alive() -> None:
     with ThreadPool(4, 200) as pool:
         threads = set(pool._workers)
         handles = [pool.submit(fail, ERRORS[number % 5]) for number in range(100)]
-        assert all(handle.exception(PATIENCE) for handle in handles)
+        assert all(handle.exception(TIMEOUT) for handle in handles)
         assert alive_together(pool, 4)
         assert set(pool._workers) == threads, "not one of them had to be replaced"
 
@@ -217,7 +217,7 @@ class Fragile(ThreadPool):
 def test_dead_thread_is_replaced() -> None:
     with Fragile(3, 50) as pool:
         handles = [pool.submit(exit) for _ in range(10)]
-        errors = [handle.exception(PATIENCE) for handle in handles]
+        errors = [handle.exception(TIMEOUT) for handle in handles]
         assert all(
             isinstance(error, WorkerLost) and "was lost" in str(error)
             for error in errors
@@ -240,8 +240,8 @@ def test_failed_thread_start_is_retried(
 
     with Fragile(1, 4) as pool:
         monkeypatch.setattr(Thread, "start", reluctant)
-        assert isinstance(pool.submit(exit).exception(PATIENCE), WorkerLost)
-        assert pool.submit(pow, 2, 2).result(PATIENCE) == 4
+        assert isinstance(pool.submit(exit).exception(TIMEOUT), WorkerLost)
+        assert pool.submit(pow, 2, 2).result(TIMEOUT) == 4
         assert refusals == []
 
 
@@ -261,7 +261,7 @@ def test_constructor_cleans_up_if_threads_cannot_start(
     with pytest.raises(RuntimeError, match="can't start"):
         ThreadPool(5, 5)
     for thread in started:
-        thread.join(PATIENCE)
+        thread.join(TIMEOUT)
         assert not thread.is_alive()
 
 
@@ -280,7 +280,7 @@ def test_callback_error_is_reported_and_the_worker_survives(
         handle.add_done_callback(lambda _: fail(KeyboardInterrupt("callback")))
         worker = set(pool._workers)
         gate.opened.set()
-        assert pool.submit(pow, 2, 3).result(PATIENCE) == 8
+        assert pool.submit(pow, 2, 3).result(TIMEOUT) == 8
         assert set(pool._workers) == worker
     assert [str(error) for error in reported] == ["callback"]
 
@@ -291,7 +291,7 @@ def test_a_callback_may_wait_for_another_job(gate: Gate) -> None:
         seen: list[int] = []
         first.add_done_callback(lambda _: seen.append(second.result()))
         gate.opened.set()
-        second.result(PATIENCE)
+        second.result(TIMEOUT)
     assert seen == [32]
 
 
@@ -314,7 +314,7 @@ def test_nested_jobs_never_deadlock(
             )
             return one.result() + two.result()
 
-        assert pool.submit(fibonacci, 9).result(PATIENCE) == 34
+        assert pool.submit(fibonacci, 9).result(TIMEOUT) == 34
 
 
 def test_waiting_worker_runs_only_the_awaited_job(gate: Gate) -> None:
@@ -325,7 +325,7 @@ def test_waiting_worker_runs_only_the_awaited_job(gate: Gate) -> None:
             lambda: waits_for_slow.result()
         )  # a greedy helper would run this one
         gate.opened.set()
-        assert waits_for_waiter.result(PATIENCE) == "through"
+        assert waits_for_waiter.result(TIMEOUT) == "through"
 
 
 def test_a_worker_that_waits_with_a_timeout_does_not_run_the_job() -> None:
@@ -337,7 +337,7 @@ def test_a_worker_that_waits_with_a_timeout_does_not_run_the_job() -> None:
                 inner.result(timeout=0.001)
             return inner
 
-        assert pool.submit(outer).result(PATIENCE).result(PATIENCE) == 0
+        assert pool.submit(outer).result(TIMEOUT).result(TIMEOUT) == 0
 
 
 # Cancellation and timeouts
@@ -352,9 +352,9 @@ def test_only_jobs_that_have_not_started_can_be_cancelled(gate: Gate) -> None:
             True,
         )
         with pytest.raises(CancelledError):
-            queued.result(PATIENCE)
+            queued.result(TIMEOUT)
         gate.opened.set()
-        assert running.result(PATIENCE) == "through"
+        assert running.result(TIMEOUT) == "through"
 
 
 def test_job_that_times_out_in_the_queue_never_starts(gate: Gate) -> None:
@@ -364,7 +364,7 @@ def test_job_that_times_out_in_the_queue_never_starts(gate: Gate) -> None:
         late = pool.submit(ran.set, timeout=5.0)
         clock.time = 5.0
         pool.metrics()
-        assert isinstance(late.exception(PATIENCE), JobTimedOut)
+        assert isinstance(late.exception(TIMEOUT), JobTimedOut)
         gate.opened.set()
     assert not ran.is_set()
 
@@ -381,7 +381,7 @@ def test_running_job_times_out_and_its_result_is_discarded(
             JobTimedOut,
             match="job 1 was timed out: its timeout expired before it ended",
         ):
-            slow.result(PATIENCE)
+            slow.result(TIMEOUT)
         gate.opened.set()
     assert (pool.metrics().late, isinstance(slow.exception(0), JobTimedOut)) == (
         1,
@@ -393,7 +393,7 @@ def test_late_result_is_discarded_before_the_supervisor_notices() -> None:
     clock = Clock()
     with ThreadPool(1, 4, clock=clock) as pool:
         late = pool.submit(setattr, clock, "time", 6.0, timeout=5.0)
-        assert isinstance(late.exception(PATIENCE), JobTimedOut)
+        assert isinstance(late.exception(TIMEOUT), JobTimedOut)
 
 
 class Sleepy(ThreadPool):
@@ -409,7 +409,7 @@ def test_a_thread_that_wakes_up_too_late_does_not_begin_its_job() -> None:
     ran = Event()
     with Sleepy(1, 4, clock=Clock()) as pool:
         late = pool.submit(ran.set, timeout=5.0)
-        assert isinstance(late.exception(PATIENCE), JobTimedOut)
+        assert isinstance(late.exception(TIMEOUT), JobTimedOut)
     assert not ran.is_set()
 
 
@@ -417,7 +417,7 @@ def test_the_supervisor_ends_a_job_in_real_time(gate: Gate) -> None:
     with ThreadPool(1, 4) as pool:
         held(pool, gate)
         far, near = pool.submit(int, timeout=1000.0), pool.submit(int, timeout=0.001)
-        assert isinstance(near.exception(PATIENCE), JobTimedOut)
+        assert isinstance(near.exception(TIMEOUT), JobTimedOut)
         assert not far.done()
         gate.opened.set()
 
@@ -433,7 +433,7 @@ def test_block_policy_waits_until_there_is_room(gate: Gate) -> None:
         assert at_the_door(pool)
         assert not submitted.done()
         gate.opened.set()
-        assert submitted.result(PATIENCE).result(PATIENCE) == 16
+        assert submitted.result(TIMEOUT).result(TIMEOUT) == 16
 
 
 def test_interrupted_submitter_cancels_its_job(
@@ -456,9 +456,9 @@ def test_blocked_submitter_is_rejected_at_shutdown(gate: Gate) -> None:
     submitted = in_thread(lambda: pool.submit(int))
     assert at_the_door(pool)
     closed = in_thread(pool.shutdown)
-    assert isinstance(submitted.exception(PATIENCE), JobRejected)
+    assert isinstance(submitted.exception(TIMEOUT), JobRejected)
     gate.opened.set()
-    assert [handle.record.status for handle in closed.result(PATIENCE)] == [
+    assert [handle.record.status for handle in closed.result(TIMEOUT)] == [
         Status.REJECTED
     ]
 
@@ -496,7 +496,7 @@ def test_drop_policies_fail_the_future_of_the_dropped_job(gate: Gate) -> None:
             handles = [pool.submit(pow, 2, number) for number in range(3)]
             assert isinstance(handles.pop(dropped).exception(0), JobDropped)
             own.opened.set()
-            assert all(handle.result(PATIENCE) for handle in handles)
+            assert all(handle.result(TIMEOUT) for handle in handles)
 
 
 # Shutdown
@@ -555,16 +555,16 @@ class Lingering(ThreadPool):
 
 def test_shutdown_waits_for_its_threads_too(gate: Gate) -> None:
     closing = in_thread(Lingering(gate).shutdown)
-    assert gate.entered.wait(PATIENCE)
+    assert gate.entered.wait(TIMEOUT)
     with pytest.raises(TimeoutError):
         closing.result(0.01)
     gate.opened.set()
-    assert closing.result(PATIENCE) == ()
+    assert closing.result(TIMEOUT) == ()
 
 
 def test_a_job_cannot_shut_its_own_pool_down() -> None:
     with ThreadPool(1, 4) as pool:
-        error = pool.submit(pool.shutdown).exception(PATIENCE)
+        error = pool.submit(pool.shutdown).exception(TIMEOUT)
     assert isinstance(error, RuntimeError)
     assert str(error) == "pool cannot be shut down by one of its own threads"
 
@@ -578,7 +578,7 @@ def test_concurrent_submitters_lose_no_jobs(policy: OverflowPolicy) -> None:
     start = Barrier(8)
 
     def hammer(seed: int) -> list[JobFuture[int] | JobRejected]:
-        start.wait(PATIENCE)
+        start.wait(TIMEOUT)
         return [once(seed, number) for number in range(150)]
 
     def once(seed: int, number: int) -> JobFuture[int] | JobRejected:
@@ -600,7 +600,7 @@ def test_concurrent_submitters_lose_no_jobs(policy: OverflowPolicy) -> None:
     answers = [
         answer
         for each in [in_thread(lambda seed=seed: hammer(seed)) for seed in range(8)]
-        for answer in each.result(PATIENCE)
+        for answer in each.result(TIMEOUT)
     ]
     assert pool.shutdown() == ()
     handles = [answer for answer in answers if isinstance(answer, JobFuture)]

@@ -13,7 +13,7 @@ if TYPE_CHECKING:
     from playwright.sync_api import Locator, Page
 
 CHAPTER = "notebooks/foundations/simulation"
-PATIENCE = 120_000  # milliseconds; generous, for busy machines
+TIMEOUT = 120_000  # milliseconds; generous, for busy machines
 
 
 def cells_on_page() -> list[Cell]:
@@ -47,7 +47,7 @@ class Reader:
 
     def __init__(self, page: Page, address: str) -> None:
         self.page, self.address = page, address
-        page.set_default_timeout(PATIENCE)
+        page.set_default_timeout(TIMEOUT)
         self.open()
 
     def open(self, chapter: str = CHAPTER) -> None:
@@ -79,7 +79,7 @@ class Reader:
 
     def wait_for(self, words: str) -> None:
         """Wait until the status message contains these words."""
-        expect(self.status).to_contain_text(words, timeout=PATIENCE)
+        expect(self.status).to_contain_text(words, timeout=TIMEOUT)
 
     def cell(self, number: int) -> Locator:
         """A cell."""

@@ -6,7 +6,7 @@ from typing import TYPE_CHECKING
 
 from playwright.sync_api import expect
 
-from tests.page.browser.reader import FIRST, PATIENCE
+from tests.page.browser.reader import FIRST, TIMEOUT
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -23,7 +23,7 @@ def open_notebook(page: Page, address: str) -> Page:
     with page.context.expect_page() as opened:
         page.get_by_role("link", name="Open as a notebook").click()
     tab = opened.value
-    tab.set_default_timeout(PATIENCE)
+    tab.set_default_timeout(TIMEOUT)
     tab.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
     return tab
 
@@ -43,4 +43,4 @@ def move_a_slider(tab: Page) -> None:
     run(tab, FIRST, SLIDER)
     tab.locator(".widget-slider .noUi-handle").focus()
     tab.keyboard.press("ArrowRight")
-    expect(tab.get_by_text("squared: 16")).to_be_visible(timeout=PATIENCE)
+    expect(tab.get_by_text("squared: 16")).to_be_visible(timeout=TIMEOUT)

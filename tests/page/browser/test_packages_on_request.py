@@ -14,8 +14,8 @@ from playwright.sync_api import expect
 
 from tests.page.browser.reader import (
     FIRST,
-    PATIENCE,
     SECOND,
+    TIMEOUT,
     Reader,
 )
 from tools.live.lock import SERVER
@@ -84,7 +84,7 @@ def test_the_cell_uses_the_package_once_it_is_loaded(
     reader.run(FIRST, "import numpy\nnumpy.answer()")
     reader.cell(FIRST).get_by_role("button", name="Load numpy").click()
     expect(reader.cell(FIRST).locator(".lesson-live-output")).to_have_text(
-        "42", timeout=PATIENCE
+        "42", timeout=TIMEOUT
     )
     page.foreign.clear()  # type: ignore[attr-defined]
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import expect
 
-from tests.page.browser.reader import PATIENCE, Reader
+from tests.page.browser.reader import TIMEOUT, Reader
 
 LAPTOP_HEIGHT = 768
 
@@ -17,7 +17,7 @@ def test_a_folded_lab_opens_starts_and_applies_a_setting(reader: Reader) -> None
     expect(lab).to_be_hidden()
     page.locator("details.deeper > summary", has_text="a lab on the full store").click()
     lab.get_by_role("button", name="Break it yourself").click()
-    expect(lab).to_have_attribute("data-lab-state", "live", timeout=PATIENCE)
+    expect(lab).to_have_attribute("data-lab-state", "live", timeout=TIMEOUT)
 
     picture = lab.locator(".lp-stage")
     settings = lab.locator(".ll-side")
@@ -35,5 +35,5 @@ def test_a_folded_lab_opens_starts_and_applies_a_setting(reader: Reader) -> None
     # A write cannot collect three acknowledgements while n3 is down.
     settings.get_by_label("w", exact=True).fill("3")
     apply.click()
-    expect(picture).to_contain_text("outcome unknown", timeout=PATIENCE)
+    expect(picture).to_contain_text("outcome unknown", timeout=TIMEOUT)
     assert page.errors == []  # type: ignore[attr-defined]

@@ -15,9 +15,9 @@ from playwright.sync_api import expect
 from tests.page.browser.conftest import needs_python, open_page
 from tests.page.browser.reader import (
     FIRST,
-    PATIENCE,
     SECOND,
     THIRD,
+    TIMEOUT,
     Reader,
 )
 
@@ -127,14 +127,14 @@ def test_interrupting_a_cell_keeps_its_output_and_all_variables(
 ) -> None:
     page = isolated.page
     assert page.evaluate("crossOriginIsolated") is True
-    page.evaluate("ms => (LessonPython.patience = ms)", PATIENCE)
+    page.evaluate("ms => (LessonPython.interruptTimeout = ms)", TIMEOUT)
     isolated.run(FIRST, "x = 5")
     isolated.write(
         SECOND, "import time\ntime.sleep(0.2)\nprint('begun')\nwhile True:\n    pass"
     )
     page.keyboard.press("Control+Enter")
     expect(isolated.cell(SECOND).locator(".lesson-cell-status")).to_contain_text(
-        "begun", timeout=PATIENCE
+        "begun", timeout=TIMEOUT
     )
     isolated.button("Stop").click()
     isolated.wait_for(f"Cell {SECOND}: KeyboardInterrupt.")

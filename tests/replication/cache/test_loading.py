@@ -20,7 +20,7 @@ from lessons.replication.cache.study.real_systems import valkey_opening
 from lessons.sim import Simulation
 
 
-class Desk(Client):
+class Driver(Client):
     """Runs a test's coroutine."""
 
     def __init__(self, work: Any) -> None:
@@ -41,7 +41,7 @@ def run(work: Any, until: float = 10.0, **others: type[Node]) -> None:
     sim = Simulation(1)
     for name, kind in others.items():
         sim.add(name, kind)
-    sim.add("desk", Desk, work=whole)
+    sim.add("driver", Driver, work=whole)
     sim.run(until)
     assert done
 

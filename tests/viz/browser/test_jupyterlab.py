@@ -54,7 +54,7 @@ sim.add(["a", "b"], Ponger)
 sim.run(until=5).play(title="Ping and pong", caption="Two nodes answer each other.")
 """
 
-PATIENCE = 180_000  # milliseconds; generous, for busy machines
+TIMEOUT = 180_000  # milliseconds; generous, for busy machines
 
 
 EXERCISES = Path(__file__).parents[2] / "classroom" / "exercises"
@@ -172,9 +172,9 @@ def wait_until_it_answers(address: str) -> None:
 def run_cell(page: Page, address: str) -> None:
     """Open a notebook and run its cell."""
     page.goto(f"{address}?reset")
-    page.locator(".jp-CodeCell .cm-content").click(timeout=PATIENCE)
+    page.locator(".jp-CodeCell .cm-content").click(timeout=TIMEOUT)
     page.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for(
-        timeout=PATIENCE
+        timeout=TIMEOUT
     )
     # JupyterLab ignores the key until it has finished connecting to the kernel.
     prompt = page.locator(".jp-InputPrompt").first
@@ -200,7 +200,7 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
 ) -> None:
     page.goto(f"{lab}/lab/tree/notebooks/part/words.ipynb?reset")
     cited = page.locator(".myst a[href^='https://doi.org/10.1145/']")
-    cited.wait_for(timeout=PATIENCE)
+    cited.wait_for(timeout=TIMEOUT)
     assert cited.inner_text() == "Lamport 1978"
     page.get_by_role("link", name="replicas").click()
     page.wait_for_function(
@@ -214,14 +214,14 @@ def test_a_saved_notebook_shows_its_report_and_player_when_reopened(
 ) -> None:
     run_cell(page, f"{lab}/doc/tree/saved.ipynb")
     player = page.locator(".jp-OutputArea-output .lp")
-    player.wait_for(timeout=PATIENCE)
+    player.wait_for(timeout=TIMEOUT)
     with page.expect_response(
         lambda it: it.request.method == "PUT" and "contents/saved" in it.url
     ):
         page.keyboard.press("ControlOrMeta+s")
     page.evaluate(SHUT_DOWN_KERNELS)
     page.goto(f"{lab}/doc/tree/saved.ipynb?reset")
-    player.wait_for(timeout=PATIENCE)
+    player.wait_for(timeout=TIMEOUT)
     before = position(player)
     player.get_by_role("button", name="Next event").click()
     assert position(player) == before + 1
@@ -232,7 +232,7 @@ def test_a_saved_notebook_shows_its_report_and_player_when_reopened(
 def test_a_report_is_styled_and_includes_its_player(page: Page, lab: str) -> None:
     run_cell(page, f"{lab}/doc/tree/two.ipynb")
     report = page.locator(".jp-OutputArea-output .lesson-live .lesson-report")
-    report.wait_for(timeout=PATIENCE)
+    report.wait_for(timeout=TIMEOUT)
     assert report.evaluate("it => getComputedStyle(it).borderRadius") == "10px"
     verdict = report.locator(".lesson-verdict")
     assert verdict.inner_text() == "adding/adder: 1 of 2 sample checks pass"
@@ -259,7 +259,7 @@ def test_a_cell_shows_a_live_player_that_captures_its_own_keys(
 ) -> None:
     run_cell(page, f"{lab}/doc/tree/one.ipynb")
     player = page.locator(".jp-OutputArea-output .lp")
-    player.wait_for(timeout=PATIENCE)
+    player.wait_for(timeout=TIMEOUT)
     assert player.locator(".lp-title").inner_text() == "Ping and pong"
     assert (
         page.locator(".jp-OutputArea-output figure").count() == 0
@@ -302,8 +302,8 @@ def test_a_lab_runs_on_its_kernel_and_stays_in_sync_with_its_widgets(
 ) -> None:
     run_cell(page, f"{lab}/doc/tree/three.ipynb")
     panel = page.locator(".jp-OutputArea-output .ll-acting")
-    panel.wait_for(timeout=PATIENCE)
-    page.locator(".ll-subject input[value=n1]").check(force=True, timeout=PATIENCE)
+    panel.wait_for(timeout=TIMEOUT)
+    page.locator(".ll-subject input[value=n1]").check(force=True, timeout=TIMEOUT)
     panel.get_by_role("button", name="Crash", exact=True).click()
     done = page.locator(".ll-done li")
     done.filter(has_text="crash n1").wait_for()

@@ -11,7 +11,7 @@ import { Offers } from "./offers.js";
 const MOST_FILE = 65536; // the maximum size of a saved state, in bytes
 const NEAR_END = 25; // a playing run is extended this many events before its end
 const SETTLE = 120; // milliseconds of inactivity before the available actions are fetched
-const PATIENCE = 350; // milliseconds before a progress bar appears
+const PROGRESS_DELAY = 350; // milliseconds before a progress bar appears
 
 /** A lab: a player, the actions available in its run, and the state from which Python builds the run. */
 export class Lab {
@@ -142,7 +142,7 @@ export class Lab {
   async patiently(request) {
     if (!this.waiting) this.abort = new AbortController(); // one stop cancels all queued requests
     this.waiting += 1;
-    const slow = setTimeout(() => ((this.wait.hidden = false), this.bar.removeAttribute("value")), PATIENCE);
+    const slow = setTimeout(() => ((this.wait.hidden = false), this.bar.removeAttribute("value")), PROGRESS_DELAY);
     const onProgress = ({ done }) => (this.bar.value = done);
     try {
       const reply = await this.ask(request, { onProgress, signal: this.abort.signal });

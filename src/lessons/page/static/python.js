@@ -5,7 +5,7 @@
  *   size                 the initial download, in bytes (0: this copy of the book has no Python)
  *   state                "asleep", "starting", "ready", "busy", or "failed"; an event "state" fires on each change
  *   progress             the fraction downloaded, 0 to 1, while "starting"; an event "progress" fires
- *   patience             milliseconds to wait for an interrupted request before restarting Python
+ *   interruptTimeout     milliseconds to wait for an interrupted request before restarting Python
  *   start()              a promise that Python is ready
  *   request(kind, payload, {onProgress, signal})   a promise of the answer; answers come in the order of requests
  *   load(names)          packages that do not come with the site, from Pyodide's server: only when the reader has asked
@@ -42,7 +42,7 @@
     size = files?.bytes ?? 0;
     version = files?.python ?? "";
     state = "asleep";
-    patience = 2000;
+    interruptTimeout = 2000;
     progress = 0;
     #worker = null;
     #started = null; // the promise of a start in progress
@@ -169,7 +169,7 @@
 
     /** Wait for a request's reply, up to a timeout. */
     async #settled(number) {
-      const end = performance.now() + this.patience;
+      const end = performance.now() + this.interruptTimeout;
       while (this.#waiting.has(number) && performance.now() < end) await new Promise((go) => setTimeout(go, 20));
     }
   }

@@ -14,7 +14,7 @@ from lessons.agreement.coordination.commands import (
 )
 from lessons.agreement.coordination.watches import Watches, notifications
 from lessons.agreement.replicated_kv import Grant, Limits, Revoke
-from tests.agreement.replicated_kv.desk import Desk
+from tests.agreement.replicated_kv.harness import Harness
 
 
 class Listener:
@@ -25,7 +25,7 @@ class Listener:
         self.heard: list[WatchedEvent] = []
 
 
-class TreeDesk(Desk):
+class TreeHarness(Harness):
     """Wraps a tree and tracks the notifications of each session."""
 
     machine: TreeMachine

@@ -16,7 +16,7 @@ from lessons.agreement.replicated_kv.state_machine import KVMachine
 from lessons.agreement.replicated_kv.validation import Limits
 
 
-class Desk:
+class Harness:
     """Holds a state machine. Commands are stamped with ``time``."""
 
     def __init__(self, **limits: float) -> None:

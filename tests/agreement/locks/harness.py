@@ -13,10 +13,10 @@ from lessons.agreement.locks import (
 )
 from lessons.agreement.locks.commands import Claimed, Released
 from lessons.agreement.replicated_kv import Grant, Limits, Revoke
-from tests.agreement.replicated_kv.desk import Desk
+from tests.agreement.replicated_kv.harness import Harness
 
 
-class LockDesk(Desk):
+class LockHarness(Harness):
     """Wraps a lock table, and opens each session on first use."""
 
     machine: LockMachine
