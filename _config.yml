@@ -17,6 +17,9 @@ html:
   use_repository_button: false
   home_page_in_navbar: false
 
+latex:
+  use_jupyterbook_latex: false  # The book is HTML only, and this extension would turn numfig back on.
+
 bibtex_bibfiles: [book/references.bib]
 
 sphinx:

@@ -9,7 +9,6 @@ import os
 import sys
 from types import ModuleType
 
-import sphinx_jupyterbook_latex
 import sphinx_multitoc_numbering
 from jupyter_book.sphinx import build_sphinx
 from sphinx.application import Sphinx
@@ -36,11 +35,9 @@ def main() -> int:
     # Sphinx creates millions of long-lived nodes, which the garbage collector would
     # otherwise scan over and over.
     gc.set_threshold(200_000, 50, 100)
-    # Jupyter Book always loads these two, and they declare nothing. Neither collects
-    # state while HTML pages are read: one numbers sections afterwards, and the other
-    # is for LaTeX.
+    # Jupyter Book always loads this extension, which declares nothing. It is safe,
+    # because it numbers the sections only after all pages have been read.
     declare_parallel_safe(sphinx_multitoc_numbering)
-    declare_parallel_safe(sphinx_jupyterbook_latex)
     nocolor()  # tools.site parses the progress lines.
     result = build_sphinx(
         ROOT,

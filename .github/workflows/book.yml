@@ -6,19 +6,21 @@ on:
   push:
   pull_request:
   workflow_dispatch:
+  schedule:
+    - cron: "17 3 * * 0" # The long run, every Sunday.
 
 permissions:
   contents: read
 
 concurrency:
-  group: ${{ github.workflow }}-${{ github.ref }}
+  group: ${{ github.workflow }}-${{ github.ref }}-${{ github.event_name }}
   cancel-in-progress: true
 
 jobs:
   test:
     name: Both tiers of tests
     runs-on: ubuntu-latest
-    timeout-minutes: 75
+    timeout-minutes: 120
     steps:
       - uses: actions/checkout@v5
         with:
@@ -27,6 +29,9 @@ jobs:
         with:
           python-version: "3.11"
       - run: .ci/run
+        env:
+          PYTHON: python
+          LESSONS_LONG: ${{ github.event_name == 'schedule' && '1' || '0' }}
       - run: make platforms
       # The second tier has built and tested the site.
       - uses: actions/upload-pages-artifact@v4
@@ -56,7 +61,7 @@ jobs:
   publish:
     name: Publish to GitHub Pages
     if: >-
-      github.event_name != 'pull_request' &&
+      github.event_name != 'pull_request' && github.event_name != 'schedule' &&
       github.ref == format('refs/heads/{0}', github.event.repository.default_branch)
     needs: test
     runs-on: ubuntu-latest

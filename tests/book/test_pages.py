@@ -11,6 +11,7 @@ import pytest
 
 from tests.book.visits import LAPTOP, Visitor, page_files
 from tests.browser import new_page
+from tests.effort import LONG
 from tools.notebooks.files import all_notebooks
 
 if TYPE_CHECKING:
@@ -18,7 +19,7 @@ if TYPE_CHECKING:
 
 HEADER = 56  # The height of the theme's header, in pixels.
 MAX_SCREENS = 45
-SAMPLE = 12  # How many to check among pages that share a layout.
+SAMPLE = 12 if LONG else 4  # How many to check among pages that share a layout.
 CHAPTER, SOURCE = "notebooks/", "_modules/"
 
 # A page with every kind of problem: a script error, external requests, a line wider
@@ -110,7 +111,7 @@ def test_adding_an_element_does_not_restyle_the_whole_chapter(
         for event in events
         if event["name"] == "UpdateLayoutTree"
     ]
-    assert 0 < max(restyled) < page.locator(".bd-article *").count() / 10
+    assert 0 < max(restyled) < page.locator(".bd-article *").count() / 50
 
 
 def test_every_problem_of_a_broken_page_is_detected(

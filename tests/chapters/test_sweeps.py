@@ -9,8 +9,9 @@ import pytest
 
 from lessons.chapters import chapters_declaring, declaration
 from lessons.check import Sweep, sweep
+from tests.effort import LONG
 
-SEEDS = {"first": range(2), "further": range(2, 30)}
+SEEDS = {"first": range(2), "further": range(2, 30 if LONG else 8)}
 #: To save time, each tier runs only two seeds of these variants of other scenarios.
 VARIANTS = (
     "any_process",

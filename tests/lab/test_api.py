@@ -16,6 +16,7 @@ from lessons.lab.api import LabApi
 from lessons.lab.run_cache import MOST_KEPT
 from lessons.lab.runner import MOST_PLACES
 from lessons.node.compact_json import compact
+from tests.effort import LONG
 from tests.lab.labs import COUNTERS, SHELF, make_api
 from tests.lab.test_state import PROPERTY_SETTINGS
 
@@ -252,7 +253,7 @@ def test_any_sequence_of_requests_gives_the_same_run_as_a_fresh_replay(
 @pytest.mark.parametrize("name", chapters())
 def test_offered_actions_work_and_replay_identically_in_every_lab(name: str) -> None:
     at = LabApi()
-    for reply in walk(at, Random(name), 8, name)[1:]:
+    for reply in walk(at, Random(name), 8 if LONG else 3, name)[1:]:
         fresh = LabApi().answer({"do": "show", "state": reply["state"]})
         assert compact(reply["document"]) == compact(fresh["document"])
 
@@ -577,6 +578,8 @@ def test_reader_input_is_escaped_in_every_picture(name: str) -> None:
         )["offers"]
         if any(field["kind"] in ("text", "texts") for field in offer["fields"].values())
     ]
+    # Each action replaces the one before, so the first run need not be drawn again.
+    state = reply["state"]
     for offer in asked:
         values = {
             field: HOSTILE
@@ -591,12 +594,14 @@ def test_reader_input_is_escaped_in_every_picture(name: str) -> None:
         said = at.answer(
             {
                 "do": "act",
-                "state": reply["state"],
+                "state": state,
                 "index": index,
                 "offer": offer["id"],
                 "values": values,
             }
         )
+        assert not re.search("is not available|^index is", said.get("refused", ""))
+        state = said.get("state", state)
         drawn = [
             (said.get("verdict") or {}).get("html", ""),
             said.get("document", {}).get("html", ""),

@@ -1,19 +1,17 @@
 """``lessons serve user_service``, with a real process for each of its 32 servers."""
 
 import json
-import os
 from pathlib import Path
 
 import pytest
 
 from lessons.real.launcher import birth
+from tests.effort import long_only
 from tests.serving import Served, server_processes, serving
 
 pytestmark = [
     pytest.mark.extended,
-    pytest.mark.skipif(
-        "LESSONS_LONG" not in os.environ, reason="it takes minutes: set LESSONS_LONG=1"
-    ),
+    long_only,
 ]
 CURL = "curl -fsS --retry 60 --retry-delay 1"
 

@@ -17,8 +17,9 @@ from lessons.foundations.clocks.study.workload import (
     vector_clock,
 )
 from lessons.viz import play
+from tests.effort import MINIMAL_SEEDS
 
-SEEDS = [range(20), pytest.param(range(20, 1000), marks=pytest.mark.extended)]
+SEEDS = [range(20), pytest.param(range(20, MINIMAL_SEEDS), marks=pytest.mark.extended)]
 
 
 def test_the_offset_is_within_its_error_bound():

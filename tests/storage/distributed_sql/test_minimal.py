@@ -20,6 +20,7 @@ from lessons.storage.distributed_sql.study.bank import (
 )
 from lessons.storage.distributed_sql.study.figures import REVENUE, run_query
 from lessons.storage.distributed_sql.study.histories import committed_in, serial_order
+from tests.effort import MINIMAL_SEEDS
 
 OPENING = "alice scan 1 2; bob scan 1 2; alice write 1 0; alice commit; "
 LADDER = [
@@ -37,7 +38,7 @@ TASKS = {
     "bob commit; alice scan 3 4; bob scan 3 4; alice write 3 1; bob write 4 1; "
     "alice commit; bob commit": 4,
 }
-SEEDS = [range(40), pytest.param(range(40, 1000), marks=pytest.mark.extended)]
+SEEDS = [range(40), pytest.param(range(40, MINIMAL_SEEDS), marks=pytest.mark.extended)]
 
 
 @pytest.mark.parametrize("task", TASKS)

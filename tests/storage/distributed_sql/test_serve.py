@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import os
 import struct
 from collections.abc import Iterator
 from concurrent.futures import ThreadPoolExecutor
@@ -17,6 +16,7 @@ from lessons.net import connect
 from lessons.partitioning.sharding import ShardClient
 from lessons.storage.distributed_sql.serve.wire import frame, int16, int32, string
 from lessons.storage.distributed_sql.study.cluster import ORACLES
+from tests.effort import long_only
 from tests.second_try import assert_no_violations
 from tests.serving import (
     MAX_OUTAGE,
@@ -329,9 +329,7 @@ def update_every_shard(db: Any) -> bool:
     return True
 
 
-@pytest.mark.skipif(
-    "LESSONS_LONG" not in os.environ, reason="it takes minutes: set LESSONS_LONG=1"
-)
+@long_only
 def test_pgbench_with_100_000_accounts(served: Served, db: Any) -> None:
     served.require("pgbench")
     primary_of_first_shard(served)

@@ -6,8 +6,9 @@ from lessons.node import MemoryDisk
 from lessons.storage.search.minimal import IndexWriter, analyze, intersect, search
 from lessons.storage.search.study.experiments import indexed, ranking, zipf_texts
 from lessons.storage.search.study.reference import ForgetfulMerge, random_run
+from tests.effort import MINIMAL_SEEDS
 
-SEEDS = [range(30), pytest.param(range(30, 1000), marks=pytest.mark.extended)]
+SEEDS = [range(30), pytest.param(range(30, MINIMAL_SEEDS), marks=pytest.mark.extended)]
 
 
 @pytest.mark.parametrize("seeds", SEEDS)

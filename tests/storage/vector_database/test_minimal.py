@@ -12,10 +12,12 @@ from lessons.storage.vector_database.study.experiments import (
     held_out,
     indexed,
 )
+from tests.effort import MINIMAL_SEEDS
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(30), pytest.param(range(30, 1000), marks=pytest.mark.extended)]
+    "seeds",
+    [range(30), pytest.param(range(30, MINIMAL_SEEDS), marks=pytest.mark.extended)],
 )
 def test_random_writes_and_filters_preserve_the_invariants(seeds: range) -> None:
     for seed in seeds:
