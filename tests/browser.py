@@ -66,6 +66,12 @@ def artifacts() -> Path:
     return folder
 
 
+def save_screenshot(page: Page, name: str, full_page: bool = False) -> None:
+    """Save a screenshot for review, if LESSONS_ARTIFACTS names a folder for it."""
+    if os.environ.get("LESSONS_ARTIFACTS"):
+        page.screenshot(path=artifacts() / name, full_page=full_page)
+
+
 @pytest.fixture(scope="module")
 def browser() -> Iterator[Browser]:
     """Start Chromium for one module only, as Playwright occupies the asyncio loop."""

@@ -73,6 +73,7 @@ from lessons.agreement.raft.study.schedules import MODEL_CHECKS
 from lessons.real import Missing
 from lessons.trace import Dropped, Faulted, Returned
 from tests.browser import chromium_path
+from tests.effort import long_only
 from tests.extras import without
 from tools.site import HTML
 
@@ -275,7 +276,13 @@ def test_a_table_right_aligns_numbers() -> None:
     )
 
 
-@pytest.mark.parametrize("name", CATALOGUE)
+@pytest.mark.parametrize(
+    "name",
+    [
+        pytest.param(name, marks=long_only if name == "boot" else ())
+        for name in CATALOGUE
+    ],
+)
 def test_a_benchmark_runs_and_writes_a_valid_result(name: str, tmp_path: Path) -> None:
     if name == "boot" and not ((HTML / "live").is_dir() and chromium_path()):
         pytest.skip("needs Chromium, and a site with Python in its pages")

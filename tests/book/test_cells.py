@@ -12,7 +12,7 @@ from lessons.classroom.exercise import find
 from lessons.node import Client
 from lessons.viz import Diagram, Quiz, table, verdict
 from tests.book.visits import PHONE, accessibility_violations, phone_width
-from tests.browser import artifacts
+from tests.browser import artifacts, save_screenshot
 from tests.viz.runs import lost_update
 
 if TYPE_CHECKING:
@@ -81,7 +81,7 @@ def test_cell_outputs_have_no_serious_accessibility_violations(
 ) -> None:
     set_theme(cells, scheme)
     assert accessibility_violations(cells) == []
-    cells.screenshot(path=artifacts() / f"cells-{scheme}.png", full_page=True)
+    save_screenshot(cells, f"cells-{scheme}.png", full_page=True)
 
 
 def test_a_wide_output_scrolls_and_is_focusable(
@@ -94,7 +94,7 @@ def test_a_wide_output_scrolls_and_is_focusable(
         "() => document.querySelectorAll('.output:has(> .lesson-table)')[1].tabIndex "
         "=== 0"
     )
-    cells.screenshot(path=artifacts() / "cells-360-light.png", full_page=True)
+    save_screenshot(cells, "cells-360-light.png", full_page=True)
 
 
 def test_verdicts_differ_by_more_than_colour(cells: Page) -> None:

@@ -13,7 +13,7 @@ from lesson_book import mark_code
 from sphinx.application import Sphinx
 
 from tests.book.visits import LAPTOP
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -90,7 +90,7 @@ def test_a_visitor_can_crash_the_leader_without_scrolling(
     status.get_by_text("wins a majority").wait_for()
     assert status.inner_text().split()[0] != first_leader
     assert page.errors == []
-    page.screenshot(path=artifacts() / "landing.png")  # book/landing.png is a copy.
+    save_screenshot(page, "landing.png")  # book/landing.png is a copy.
 
 
 def test_the_map_highlights_the_prerequisites_of_a_chapter(

@@ -93,9 +93,11 @@ class Visitor:
     def open(self, address: str) -> list[str]:
         """Load a page; return its script errors and its requests to other hosts."""
         page = self._page
+        # Hide the previous page, so that it is not laid out again at the new size.
+        page.evaluate("document.documentElement.style.display = 'none'")
+        page.set_viewport_size(LAPTOP)
         page.errors.clear()
         page.foreign.clear()
-        page.set_viewport_size(LAPTOP)
         page.goto(address, wait_until="load")
         # Wait for the page's startup scripts to finish.
         page.evaluate("new Promise(done => requestIdleCallback(done, {timeout: 2000}))")
@@ -114,14 +116,10 @@ class Visitor:
             "figure[data-lesson]:not([data-lesson-state=playing])"
         ).count():
             faults.append(f"players that did not start: {still}")
+        faults += accessibility_violations(page, self._known_styles)
         if (width := phone_width(page)) > PHONE["width"]:
             faults.append(f"wider than a phone: {width} px")
-        page.set_viewport_size(LAPTOP)
-        return Visit(
-            faults + accessibility_violations(page, self._known_styles),
-            length / LAPTOP["height"],
-            players,
-        )
+        return Visit(faults, length / LAPTOP["height"], players)
 
 
 def phone_width(page: Page) -> int:

@@ -10,7 +10,7 @@ import pytest
 from lessons.classroom import check, solution, task
 from lessons.classroom.exercise import find
 from lessons.viz import widget
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -100,6 +100,4 @@ def test_task_report_and_solution_look_right_without_the_book(
     assert page.evaluate("document.documentElement.scrollWidth") <= width
     result: Any = Axe().run(page, options={"preload": False})
     assert result.violations_count == 0, result.generate_report()
-    page.screenshot(
-        path=artifacts() / f"report-live-{width}-{theme}.png", full_page=True
-    )
+    save_screenshot(page, f"report-live-{width}-{theme}.png", full_page=True)

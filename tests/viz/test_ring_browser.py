@@ -11,7 +11,7 @@ import pytest
 
 from lessons.partitioning.hash_ring import HashRing, Layout, Member, plan
 from lessons.partitioning.hash_ring.study.view import WITH_A_KERNEL, ring_view
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -226,7 +226,7 @@ def test_it_fits_every_width(show: Open, page: Page, width: int, theme: str) -> 
     show(theme)
     press(page, "Add E")
     assert page.evaluate("document.documentElement.scrollWidth") <= width
-    page.screenshot(path=artifacts() / f"ring-{width}-{theme}.png", full_page=True)
+    save_screenshot(page, f"ring-{width}-{theme}.png", full_page=True)
 
 
 def test_touch_targets_are_large_enough_on_a_phone(show: Open, page: Page) -> None:

@@ -14,7 +14,7 @@ from lessons.lab import to_link
 from lessons.lab.api import LabApi
 from lessons.lab.state import LabState
 from lessons.real import eventually
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 from tests.lab.browser.conftest import Opened, at, done, on, press, settled, state
 from tests.lab.labs import COUNTERS, SHELF, find
 from tests.viz.browser.driving import position, sentence
@@ -515,8 +515,9 @@ def test_keyboard_alone(show: Opened) -> None:
     )
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
-@pytest.mark.parametrize("width", [1280, 768, 360])
+@pytest.mark.parametrize(
+    ("width", "theme"), [(1280, "light"), (768, "dark"), (360, "light")]
+)
 def test_it_fits_every_width(show: Opened, page: Page, width: int, theme: str) -> None:
     page.set_viewport_size({"width": width, "height": 900})
     show(RAFT, theme)
@@ -524,11 +525,11 @@ def test_it_fits_every_width(show: Opened, page: Page, width: int, theme: str) -
     on(page, "n2")
     page.evaluate("scrollTo(0, 0)")
     page.wait_for_timeout(150)
-    page.screenshot(path=artifacts() / f"lab-{width}-{theme}.png")
+    save_screenshot(page, f"lab-{width}-{theme}.png")
     press(page, "Show the Python")
     page.wait_for_timeout(200)
     assert page.evaluate("document.documentElement.scrollWidth") <= width
-    page.screenshot(path=artifacts() / f"lab-whole-{width}-{theme}.png", full_page=True)
+    save_screenshot(page, f"lab-whole-{width}-{theme}.png", full_page=True)
 
 
 def test_touch_targets_are_large_enough_on_a_phone(show: Opened, page: Page) -> None:

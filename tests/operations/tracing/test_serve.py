@@ -22,7 +22,7 @@ from lessons.operations.tracing import adjusted_count
 from lessons.operations.tracing.serve import adapter
 from lessons.operations.tracing.serve.adapter import MAX_SIZE, PROTOBUF, error_response
 from lessons.operations.tracing.serve.otlp import decode_spans
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 from tests.serving import (
     DEADLINE,
     PASSWORD,
@@ -205,4 +205,4 @@ def test_the_waterfall_is_accessible_and_loads_nothing(served, client, page) -> 
         page.set_viewport_size({"width": width, "height": 700})
         assert Axe().run(page).response["violations"] == []
         assert page.evaluate("document.documentElement.scrollWidth") <= width
-        page.screenshot(path=artifacts() / f"waterfall-{scheme}.png")
+        save_screenshot(page, f"waterfall-{scheme}.png")

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 from playwright.sync_api import expect
 
 from tests.book.visits import PHONE, accessibility_violations, phone_width
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 from tests.page.browser.reader import FIRST, SECOND, Reader
 
 if TYPE_CHECKING:
@@ -30,7 +30,7 @@ def for_each_scheme(page: Page, when: str) -> None:
         page.emulate_media(color_scheme=scheme)  # type: ignore[arg-type]
         page.locator(f'html[data-theme="{scheme}"]').wait_for()
         assert accessibility_violations(page) == []
-        page.screenshot(path=artifacts() / f"run-this-page-{when}-{scheme}.png")
+        save_screenshot(page, f"run-this-page-{when}-{scheme}.png")
 
 
 def test_the_editors_can_be_opened_with_the_keyboard_alone(
@@ -77,7 +77,7 @@ def test_the_page_fits_a_phone_screen(running: Reader) -> None:
     running.run(SECOND, "1 / 0")
     assert phone_width(running.page) <= PHONE["width"]
     running.cell(FIRST).scroll_into_view_if_needed()
-    running.page.screenshot(path=artifacts() / "run-this-page-360.png")
+    save_screenshot(running.page, "run-this-page-360.png")
     bar = running.page.locator(".lesson-run").bounding_box()
     assert bar is not None and bar["height"] <= 150, "the bar leaves room to read"
 

@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING
 
 from playwright.sync_api import expect
 
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.reader import (
     CHAPTER,
@@ -101,7 +101,7 @@ def test_the_whole_chapter_runs_under_the_policy_and_reproduces_its_outputs(
     reader.ask_for_python()
     reader.button("Run all").click()
     reader.wait_for(f"{len(code)} cells ran.")
-    page.screenshot(path=artifacts() / "run-this-page.png")
+    save_screenshot(page, "run-this-page.png")
     after = shown_on(page)
     assert len(after) == len(code)
     different = [

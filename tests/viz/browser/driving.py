@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable
 from typing import TYPE_CHECKING
 
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 
 if TYPE_CHECKING:
     from playwright.sync_api import Locator, Page
@@ -43,4 +43,4 @@ def keep(page: Page, name: str) -> None:
     height = page.evaluate("document.documentElement.scrollHeight")
     page.set_viewport_size({"width": width, "height": height})
     wait_frames(page, 20)  # wait for smooth scrolling to finish
-    page.screenshot(path=artifacts() / f"player-{name}.png", full_page=True)
+    save_screenshot(page, f"player-{name}.png", full_page=True)

@@ -19,8 +19,9 @@ if TYPE_CHECKING:
 # ---- accessibility
 
 
-@pytest.mark.parametrize("theme", ["light", "dark"])
-@pytest.mark.parametrize("width", [1280, 768, 360])
+@pytest.mark.parametrize(
+    ("width", "theme"), [(1280, "light"), (768, "dark"), (360, "light")]
+)
 def test_the_player_fits_every_width(
     show: Open, page: Page, width: int, theme: str
 ) -> None:

@@ -17,7 +17,7 @@ import urllib3
 from urllib3.util import Retry
 
 from lessons.ports import free_ports
-from tests.browser import artifacts
+from tests.browser import save_screenshot
 from tests.source import ROOT
 from tests.viz.browser.driving import position
 from tools.notebooks.links import expand
@@ -249,7 +249,7 @@ def test_a_report_is_styled_and_includes_its_player(page: Page, lab: str) -> Non
     player.get_by_role("button", name="Next event").click()
     assert report.bounding_box()["y"] < player.bounding_box()["y"]
     report.scroll_into_view_if_needed()
-    page.screenshot(path=artifacts() / "report-in-jupyterlab.png")
+    save_screenshot(page, "report-in-jupyterlab.png")
     assert errors(page) == []
     assert page.foreign == []
 
@@ -292,7 +292,7 @@ def test_a_cell_shows_a_live_player_that_captures_its_own_keys(
         "() => parseInt(document.querySelector('.lp-position').textContent) > 14"
     )
     player.get_by_role("button", name="Pause").click()
-    page.screenshot(path=artifacts() / "player-in-jupyterlab.png")
+    save_screenshot(page, "player-in-jupyterlab.png")
     assert errors(page) == []
     assert page.foreign == []
 
@@ -327,6 +327,6 @@ def test_a_lab_runs_on_its_kernel_and_stays_in_sync_with_its_widgets(
         page.locator(".ll-share").get_by_role("button", name="Copy link").count() == 0
     )  # a link could not reopen the run here
     panel.scroll_into_view_if_needed()
-    page.screenshot(path=artifacts() / "lab-in-jupyterlab.png")
+    save_screenshot(page, "lab-in-jupyterlab.png")
     assert errors(page) == []
     assert page.foreign == []

@@ -7,7 +7,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from lessons.viz import Prediction, play
-from tests.browser import artifacts
+from tests.browser import artifacts, save_screenshot
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open, keep, position, scrub, sentence
 from tests.viz.runs import lost_update
@@ -260,4 +260,4 @@ def test_the_saved_picture_is_an_svg_that_needs_no_style_sheet(
     assert "var(" not in text
     page.goto(path.resolve().as_uri())
     assert page.evaluate("document.documentElement.nodeName") == "svg"
-    page.screenshot(path=artifacts() / "player-saved-picture.png")
+    save_screenshot(page, "player-saved-picture.png")
