@@ -7,12 +7,18 @@ the function behind it.
 import gc
 import os
 import sys
+from functools import cache, partial
 from types import ModuleType
+from typing import Any
 
 import sphinx_multitoc_numbering
+from docutils import nodes
 from jupyter_book.sphinx import build_sphinx
+from sphinx import addnodes, builders
 from sphinx.application import Sphinx
+from sphinx.environment.adapters import toctree
 from sphinx.util.console import nocolor
+from sphinx.util.parallel import make_chunks
 
 from tools.environment import ROOT
 
@@ -30,6 +36,27 @@ def declare_parallel_safe(extension: ModuleType) -> None:
     vars(extension)["setup"] = setup
 
 
+def copy_only_page_titles() -> None:
+    """Leave the sections of each page out of the book's table of contents.
+
+    For the sidebar of every page, Sphinx copies the section titles of all other pages,
+    and then discards them because the sidebar shows only page titles.
+    """
+    original = toctree._toctree_standard_entry
+
+    @cache
+    def has_subpages(contents: nodes.bullet_list) -> bool:
+        return contents.next_node(addnodes.toctree) is not None
+
+    def entry(
+        title: str, page: str, depth: int, contents: nodes.bullet_list, *rest: Any
+    ) -> tuple[nodes.bullet_list, str]:
+        needed_depth = depth if has_subpages(contents) else 1
+        return original(title, page, needed_depth, contents, *rest)
+
+    vars(toctree)["_toctree_standard_entry"] = entry
+
+
 def main() -> int:
     """Build the pages that are out of date. Return 1 on any warning, else 0."""
     # Sphinx creates millions of long-lived nodes, which the garbage collector would
@@ -38,6 +65,9 @@ def main() -> int:
     # Jupyter Book always loads this extension, which declares nothing. It is safe,
     # because it numbers the sections only after all pages have been read.
     declare_parallel_safe(sphinx_multitoc_numbering)
+    copy_only_page_titles()
+    # Our pages are few and large, so Sphinx's usual batches would leave cores idle.
+    vars(builders)["make_chunks"] = partial(make_chunks, maxbatch=2)
     nocolor()  # tools.site parses the progress lines.
     result = build_sphinx(
         ROOT,
