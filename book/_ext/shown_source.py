@@ -20,7 +20,10 @@ from sphinx.util import logging
 logger = logging.getLogger(__name__)
 LINK = re.compile(r'href="(?:\.\./)*_modules/([\w/]+)\.html#([\w.]+)"')
 
-BACKLINK = re.compile(r'(<a class="viewcode-back" href="[^"#]*notebooks/[^"#]*)#[^"]*"')
+BACKLINK = re.compile(
+    r'(?P<start>id="(?P<name>[\w.]+)">\n<a class="viewcode-back" href="(?:\.\./)*'
+    r'(?P<page>[^"#]*)\.html)#(?P<anchor>[^"]*)'
+)
 CONTENTS = "sbt-sidebar-nav.html"
 
 
@@ -61,9 +64,25 @@ def _register(app: Sphinx, module: str, name: str) -> None:
 def fix_backlinks(
     app: Sphinx, page: str, template: str, context: dict[str, Any], doctree: object
 ) -> None:
-    """Remove the fragment from links back to a chapter, which has no such anchors."""
-    if page.startswith("_modules/") and "body" in context:
-        context["body"] = BACKLINK.sub(r'\1"', context["body"])
+    """Point each link from a source page at an anchor that exists, if there is one.
+
+    viewcode assumes that one package exports all of a module's definitions. However,
+    some modules serve two packages, and a chapter has no such anchors at all.
+    """
+    if not page.startswith("_modules/") or "body" not in context:
+        return
+    objects = app.env.domaindata["py"]["objects"].values()
+
+    def corrected(link: re.Match[str]) -> str:
+        anchors = [each.node_id for each in objects if each.docname == link["page"]]
+        if link["anchor"] in anchors:
+            return link[0]
+        for anchor in anchors:
+            if anchor.endswith(f".{link['name']}"):
+                return f"{link['start']}#{anchor}"
+        return link["start"]
+
+    context["body"] = BACKLINK.sub(corrected, context["body"])
 
 
 def omit_contents(
