@@ -44,7 +44,7 @@ def test_add_compare_and_set_and_touch_are_conditional():
     async def work(node):
         cache = CacheClient(node, ["c1"])
         # Depending on the jitter, the deadline may cut the last attempt short.
-        with pytest.raises(RpcError, match="hold_off|timed out"):
+        with pytest.raises(RpcError, match=r"hold_off|timed out"):
             await cache.add("a", b"1", 1, 1.0)  # Its retries must not outlast it.
         await node.sleep(1.0)
         assert await cache.add("a", b"1", 1, 1.0)
