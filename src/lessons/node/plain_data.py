@@ -20,6 +20,8 @@ from lessons.node.message import CONSTANT, is_message, message_fields
 
 Json = None | bool | int | float | str | list["Json"] | dict[str, "Json"]
 
+_SCALARS = frozenset({type(None), bool, int, float, str})
+
 
 def is_frozen(value: object) -> bool:
     """Return whether ``value`` is deeply immutable, and therefore safe to share."""
@@ -68,7 +70,13 @@ def strict_equal(one: Any, other: Any) -> bool:
         return True
     if type(one) is not type(other) or one != other:
         return False
+    if type(one) in _SCALARS:
+        return True
+    if type(one) is tuple:  # The most common container, so avoid the slower checks.
+        return all(map(is_, one, other)) or all(map(strict_equal, one, other))
     if isinstance(one, Mapping):
+        if all(map(is_, one, other)):  # The same keys in the same order.
+            return all(map(strict_equal, one.values(), other.values()))
         keys = {key: key for key in other}
         return all(
             strict_equal(key, keys[key]) and strict_equal(item, other[key])
@@ -101,10 +109,12 @@ def encode(value: object) -> Json:
     Raises:
         TypeError: If ``value`` contains an object that has no JSON encoding.
     """
-    if value is None or isinstance(value, bool | int | float | str):
-        return value.value if isinstance(value, Enum) else value
+    if type(value) in _SCALARS:
+        return cast("Json", value)
     if isinstance(value, Enum):
         return encode(value.value)
+    if isinstance(value, int | float | str):  # A subclass of one of them.
+        return value
     if isinstance(value, bytes | bytearray):
         return {"base64": b64encode(value).decode()}
     if isinstance(value, Decimal):

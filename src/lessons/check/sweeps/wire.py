@@ -73,7 +73,8 @@ def message_types(value: object) -> Iterator[type]:
     elif isinstance(value, Collection) and not isinstance(value, str | bytes):
         children = value
     for child in children:
-        yield from message_types(child)
+        if type(child) not in (str, int, float):
+            yield from message_types(child)
 
 
 @lru_cache(maxsize=1024)

@@ -215,7 +215,8 @@ def _clearest(
     obstacles = [
         rect.grown(2)
         for rect in sheet.obstacles
-        if not any(rect.contains(end) or end.contains(rect) for end in (source, target))
+        if not (source.contains(rect) or rect.contains(source))
+        and not (target.contains(rect) or rect.contains(target))
     ]
     obstacles += [source.grown(-source.height / 4), target.grown(-target.height / 4)]
     scored: list[tuple[float, Curve]] = []
@@ -223,7 +224,7 @@ def _clearest(
         samples = curve.samples()
         area = bounds(samples).grown(1)
         near = [rect for rect in obstacles if rect.overlap(area)]
-        crossings = sum(rect.has(point) for rect in near for point in samples)
+        crossings = sum(sum(map(rect.has, samples)) for rect in near)
         if source == target:
             crossings += sum(map(area.has, sheet.strokes))
         scored.append((crossings + len(scored) / 4, curve))

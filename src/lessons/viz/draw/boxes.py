@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import KW_ONLY, dataclass
+from functools import cached_property, lru_cache
 from typing import Literal
 
 from lessons.viz.draw.containers import Framed, line_up, paint_within, stack
@@ -89,6 +90,11 @@ class Chip(Shape):
         tone_class(self.tone)
 
     def measure(self, context: Context) -> Block:
+        return self._measure()
+
+    # Shapes compare by value, so the frames of an animation share these entries.
+    @lru_cache(maxsize=4096)  # noqa: B019
+    def _measure(self) -> Block:
         text = str(self.text)
         lines = text.split("\n") if text else []
         widths = [text_width(line, mono=self.mono) for line in lines]
@@ -166,9 +172,7 @@ class Box(Framed):
         padding = {"box": 12, "pill": 18, "circle": 9}[self.shape]
         room = min(self.width or context.width, context.width) - 2 * padding
         inner = context._replace(width=room, owner=f"{context.owner}/{name}")
-        title = Text(self.title, bold=True, size=TITLE_SIZE, align=self.align)
-        parts = [title, *self.children] if self.title else self.children
-        body = stack(parts, inner, 5, self.align)
+        body = stack(self._parts, inner, 5, self.align)
         width = max(min(self.width, context.width), body.width + 2 * padding)
         width = max(width, text_width(self.badge, bold=True) + 12)
         height = max(self.height, body.height + 20)
@@ -191,6 +195,12 @@ class Box(Framed):
             paint_within(body, pen, area, self.align)
 
         return Block(size.width, size.height, paint)
+
+    @cached_property
+    def _parts(self) -> tuple[Shape, ...]:
+        """The title, if there is one, followed by the content."""
+        title = Text(self.title, bold=True, size=TITLE_SIZE, align=self.align)
+        return (title, *self.children) if self.title else self.children
 
     def _paint_frame(self, parent: Pen, rect: Rect) -> Pen:
         """Paint the outline and badge, and return the pen for the content."""

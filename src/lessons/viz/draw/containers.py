@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Sequence
 from dataclasses import KW_ONLY, dataclass
+from functools import cached_property, lru_cache
 from typing import Literal
 
 from lessons.viz.draw.geometry import Point, Rect, bounds, total
@@ -32,7 +33,7 @@ class Container(Shape):
     def __post_init__(self) -> None:
         freeze(self, content=flatten(self.content))
 
-    @property
+    @cached_property
     def children(self) -> tuple[Shape, ...]:
         """The shapes inside."""
         return flatten(self.content)
@@ -64,9 +65,9 @@ def line_up(
 ) -> Block:
     """Arrange blocks in a line. Blocks without a size take no gap either."""
     sizes = [(b.height, b.width) if vertical else (b.width, b.height) for b in blocks]
-    visible = [size for size in sizes if any(size)]
-    length = total(along + gap for along, _ in visible) - gap * bool(visible)
-    breadth = max((across for _, across in visible), default=0)
+    visible = list(filter(any, sizes))
+    length = total([along + gap for along, _ in visible]) - gap * bool(visible)
+    breadth = max([across for _, across in visible] or [0])
     before = share(align)
 
     def paint(pen: Pen, rect: Rect) -> None:
@@ -75,21 +76,31 @@ def line_up(
         for number, (along, across) in enumerate(sizes):
             extent = area.height if stretch and stretch[number] else across
             offset = (area.height - extent) * before
-            slot = Rect(position, area.y + offset, along, extent)
-            blocks[number].paint(pen, slot.transposed() if vertical else slot)
+            if vertical:
+                slot = Rect(area.y + offset, position, extent, along)
+            else:
+                slot = Rect(position, area.y + offset, along, extent)
+            blocks[number].paint(pen, slot)
             if along or across:
                 position += along + gap
 
     return Block(breadth, length, paint) if vertical else Block(length, breadth, paint)
 
 
-def _stretched(shapes: Sequence[Shape], align: str, vertical: bool) -> list[bool]:
+def _stretched(shapes: Sequence[Shape], align: str, vertical: bool) -> Sequence[bool]:
     """Decide which shapes take the full breadth of their row or column."""
-    solid = [shape for shape in shapes if not isinstance(shape, Overlay)]
-    framed = [shape for shape in solid if isinstance(shape, Framed)]
-    alike = len(framed) == len(solid) and not any(shape.fills for shape in framed)
+    return _stretched_kinds(tuple(map(type, shapes)), align, vertical)
+
+
+@lru_cache(maxsize=1024)
+def _stretched_kinds(
+    kinds: tuple[type, ...], align: str, vertical: bool
+) -> Sequence[bool]:
+    solid = [kind for kind in kinds if not issubclass(kind, Overlay)]
+    framed = [kind for kind in solid if issubclass(kind, Framed)]
+    alike = len(framed) == len(solid) and not any(kind.fills for kind in framed)
     every = align == "stretch" or (vertical and alike)
-    return [isinstance(shape, Framed) and (every or shape.fills) for shape in shapes]
+    return [issubclass(kind, Framed) and (every or kind.fills) for kind in kinds]
 
 
 def stack(
@@ -200,7 +211,7 @@ class Grid(Shape):
         rows = tuple(tuple(map(single, row)) for row in self.rows)
         freeze(self, rows=rows)
 
-    @property
+    @cached_property
     def cells(self) -> list[list[Shape]]:
         """The shapes of each row."""
         return [[single(cell) for cell in row] for row in self.rows]

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from math import hypot
+from operator import add
 from typing import NamedTuple
 
 Point = tuple[float, float]
@@ -26,10 +27,11 @@ class Rect(NamedTuple):
     def around(cls, rects: Iterable[Rect]) -> Rect:
         """Return the bounding box of ``rects``, or an empty one if there are none."""
         members = list(rects) or [cls(0, 0, 0, 0)]
-        left = min(rect.x for rect in members)
-        top = min(rect.y for rect in members)
-        right = max(rect.x + rect.width for rect in members)
-        bottom = max(rect.y + rect.height for rect in members)
+        xs, ys, widths, heights = zip(*members, strict=True)
+        left = min(xs)
+        top = min(ys)
+        right = max(map(add, xs, widths))
+        bottom = max(map(add, ys, heights))
         return cls(left, top, right - left, bottom - top)
 
     @property
@@ -68,15 +70,20 @@ class Rect(NamedTuple):
 
     def contains(self, other: Rect) -> bool:
         """Return whether ``other`` is entirely inside, to within a pixel."""
+        if other.x <= self.x - 1 or other.width > self.width + 2:
+            return False  # This settles most cases without the work below.
         outer = self.grown(1)
         return outer.has((other.x, other.y)) and outer.has((other.right, other.bottom))
 
     def overlap(self, other: Rect) -> float:
         """Return the area of the intersection."""
-        width = min(self.x + self.width, other.x + other.width) - max(self.x, other.x)
-        if width <= 0:
+        if self.x + self.width <= other.x or other.x + other.width <= self.x:
             return 0
-        return width * max(0, min(self.bottom, other.bottom) - max(self.y, other.y))
+        if self.y + self.height <= other.y or other.y + other.height <= self.y:
+            return 0
+        width = min(self.right, other.right) - max(self.x, other.x)
+        height = min(self.bottom, other.bottom) - max(self.y, other.y)
+        return max(0, width) * max(0, height)
 
 
 class Curve(NamedTuple):

@@ -12,6 +12,7 @@ from abc import ABC, abstractmethod
 from collections import Counter
 from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass, field
+from functools import lru_cache
 from typing import Any, NamedTuple
 
 from lessons.viz.draw.geometry import Point, Rect, bounds
@@ -100,7 +101,7 @@ class Sheet:
     pairs: Counter[frozenset[str]] = field(default_factory=Counter)  # Arrows drawn.
     extents: list[Rect] = field(default_factory=list)
     content: Rect = field(default=Rect(0, 0, 0, 0))  # All shapes but the overlays.
-    names: Counter[str] = field(default_factory=Counter)
+    names: dict[str, int] = field(default_factory=dict)  # How often each is used.
 
     def find(self, key: str) -> Anchor:
         """Return the shape with this key or, failing that, with this label.
@@ -154,10 +155,10 @@ class Pen(NamedTuple):
     def child(self, key: str | None, label: str = "") -> Pen:
         """Return the pen for a shape inside this one."""
         name = f"{self.name}/{label}" if key is None else f"#{key}"
-        count = self.sheet.names[name]
+        count = self.sheet.names.get(name, 0)
         if count and key is not None:
             raise ValueError(f"two shapes have the key {key!r}: keys must be unique")
-        self.sheet.names[name] += 1
+        self.sheet.names[name] = count + 1
         unique = f"{name}~{count}" if count else name
         return Pen(self.sheet, unique, self.layer + 3, self.faded)
 
@@ -215,11 +216,16 @@ class Pen(NamedTuple):
             self.sheet.extents.append(bounds(points))
 
     def _add(self, part: str, kind: str, lift: int, style: str, *rest: Any) -> None:
-        classes = " ".join(style.split() + ["faded"] * self.faded)
-        primitive = (kind, self.layer + lift, classes, *rest)
+        primitive = (kind, self.layer + lift, _classes(style, self.faded), *rest)
         self.sheet.primitives[f"{self.name}:{part}"] = primitive
 
 
+@lru_cache(maxsize=1024)
+def _classes(style: str, faded: bool) -> str:
+    return " ".join(style.split() + ["faded"] * faded)
+
+
+@lru_cache(maxsize=4096)
 def _number(value: float) -> str:
     return f"{round(value, 1) + 0.0:g}"
 

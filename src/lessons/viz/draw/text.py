@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from collections.abc import Iterable
 from dataclasses import KW_ONLY, dataclass
+from functools import lru_cache
+from itertools import chain
 from typing import Literal, TypeAlias
 
 from lessons.viz.draw.geometry import Rect
@@ -61,9 +63,14 @@ class Text(Shape):
             raise ValueError(f"size is {self.size}: it must be at least {FONT_SIZE}")
 
     def measure(self, context: Context) -> Block:
+        return self._measure(min(self.width or context.width, context.width))
+
+    # Shapes compare by value, so the frames of an animation share these entries.
+    @lru_cache(maxsize=4096)  # noqa: B019
+    def _measure(self, max_width: float) -> Block:
         text = str(self.text)
         font = (self.size, self.bold, self.mono)
-        lines = wrap(text, min(self.width or context.width, context.width), *font)
+        lines = wrap(text, max_width, *font)
         width = max(text_width(line, *font) for line in lines)
         pitch = line_height(self.size)
         flags = {"bold": self.bold, "mono": self.mono}
@@ -90,12 +97,12 @@ def flatten(content: Content) -> tuple[Shape, ...]:
     Raises:
         TypeError: It contains something that cannot be drawn.
     """
-    if isinstance(content, Shape):
-        return (content,)
     if content is None:
         return ()
     if isinstance(content, str):
         return (Text(content),) if content else ()
+    if isinstance(content, Shape):
+        return (content,)
     if isinstance(content, Iterable) and not isinstance(content, dict | set | bytes):
-        return tuple(shape for item in content for shape in flatten(item))
+        return tuple(chain.from_iterable(map(flatten, content)))
     raise TypeError(f"cannot draw {content!r}: use a shape, a string, a list or None")
