@@ -6,6 +6,7 @@ import hashlib
 import json
 import sys
 import tarfile
+import zipfile
 from collections.abc import Iterator
 from dataclasses import dataclass
 from pathlib import Path
@@ -22,7 +23,8 @@ INTEGRITY = (
     "FxSwvKVhVkchQQ2AGLOtR4YrVOIFxbV8poyDOOmWwxQ=="
 )
 FOLDER = f"pyodide-{VERSION}"
-FILES = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", "python_stdlib.zip")
+STDLIB = "python_stdlib.zip"
+FILES = ("pyodide.mjs", "pyodide.asm.mjs", "pyodide.asm.wasm", STDLIB)
 # The packages that a page loads at startup. They render code, quizzes and exercises as
 # in a notebook. tzdata is needed because Python cannot read the browser's time zones.
 IN_PAGE = ("lessons", "networkx", "pygments", "markdown-it-py", "mdurl", "tzdata")
@@ -69,6 +71,7 @@ def build(target: Path) -> Built:
     core = target / FOLDER
     core.mkdir(parents=True)
     published = unpack(core)
+    add_sitecustomize(core / STDLIB)
     python = ".".join(published["info"]["python"].split(".")[:2])
     packages: dict[str, lock.Entry] = {}
     for name, wheel in bundled_wheels():
@@ -103,6 +106,13 @@ def unpack(core: Path) -> Any:
         for name in FILES:
             (core / name).write_bytes(read(package, name))
         return json.loads(read(package, "pyodide-lock.json"))
+
+
+def add_sitecustomize(stdlib: Path) -> None:
+    """Add the module that Python runs at startup to the standard library's archive."""
+    module = Path(__file__).with_name("sitecustomize.py")
+    with zipfile.ZipFile(stdlib, "a") as library:
+        library.writestr(zipfile.ZipInfo(module.name), module.read_bytes())
 
 
 def read(package: tarfile.TarFile, name: str) -> bytes:
