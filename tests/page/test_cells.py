@@ -90,41 +90,41 @@ def test_excessive_printed_output_is_truncated_with_a_notice(cells: Cells) -> No
 
 
 def test_printed_output_is_streamed_while_the_cell_runs(cells: Cells) -> None:
-    news: list[dict[str, Any]] = []
+    updates: list[dict[str, Any]] = []
     run(
         cells,
         "import time\nprint('first')\ntime.sleep(0.11)\nprint('second')",
-        tell=news.append,
+        on_progress=updates.append,
     )
-    assert news == [{"printed": "first\nsecond"}]
+    assert updates == [{"printed": "first\nsecond"}]
 
 
 def test_progress_is_still_reported_after_output_is_truncated(cells: Cells) -> None:
-    news: list[dict[str, Any]] = []
+    updates: list[dict[str, Any]] = []
     source = (
         f"import time\nprint('x' * {MOST_PRINTED + 1})\ntime.sleep(0.11)\nprint('more')"
     )
-    run(cells, source, tell=news.append)
-    assert len(news) == 1
-    assert news[0]["printed"].endswith("characters\n")
+    run(cells, source, on_progress=updates.append)
+    assert len(updates) == 1
+    assert updates[0]["printed"].endswith("characters\n")
 
 
 def test_excessive_displays_are_truncated_and_still_report_progress(
     cells: Cells,
 ) -> None:
-    news: list[dict[str, Any]] = []
+    updates: list[dict[str, Any]] = []
     source = (
         f"import time\nfor each in range({MOST_OUTPUTS + 5}): display(each)\n"
         "time.sleep(0.11)\ndisplay(1)\n7"
     )
-    *shown, cut, last = run(cells, source, tell=news.append)
+    *shown, cut, last = run(cells, source, on_progress=updates.append)
     assert len(shown) == MOST_OUTPUTS and {
         output["output_type"] for output in shown
     } == {"display_data"}
     assert cut == printed(
         f"... output truncated after {MOST_OUTPUTS:,} outputs\n"
     ) and last == result("7")
-    assert len(news) >= 1
+    assert len(updates) >= 1
 
 
 @pytest.mark.parametrize("base", ["Exception", "RuntimeError", "OSError"])

@@ -11,21 +11,21 @@ from typing import Any
 import pytest
 
 from lessons import lab
-from lessons.page import Cells, answerer
+from lessons.page import Cells, create_handler
 
 
 @pytest.fixture
 def ask() -> Iterator[Callable[..., dict[str, Any]]]:
     main = sys.modules["__main__"]
-    answer = answerer()
+    answer = create_handler()
 
     def asked(
-        request: object, news: Callable[[str], bool] = lambda text: False
+        request: object, on_progress: Callable[[str], bool] = lambda text: False
     ) -> dict[str, Any]:
         text = request if isinstance(request, str) else json.dumps(request)
-        said = json.loads(asyncio.run(answer(text, news)))
-        assert isinstance(said, dict)
-        return said
+        reply = json.loads(asyncio.run(answer(text, on_progress)))
+        assert isinstance(reply, dict)
+        return reply
 
     yield asked
     sys.modules["__main__"] = main
@@ -37,8 +37,8 @@ def test_run_requests_share_a_namespace(
     assert ask({"kind": "run", "payload": {"cell": 1, "source": "x = 4"}}) == {
         "answer": {"outputs": []}
     }
-    said = ask({"kind": "run", "payload": {"cell": 2, "source": "x"}})
-    assert said["answer"]["outputs"] == [
+    reply = ask({"kind": "run", "payload": {"cell": 2, "source": "x"}})
+    assert reply["answer"]["outputs"] == [
         {"output_type": "execute_result", "data": {"text/plain": "4"}}
     ]
 
@@ -47,11 +47,11 @@ def test_a_lab_request_gets_the_same_reply_as_a_direct_call(
     ask: Callable[..., dict[str, Any]],
 ) -> None:
     wish = {"do": "open", "lab": lab.chapters()[0]}
-    said, other = (
+    reply, other = (
         ask({"kind": "lab", "payload": wish})["answer"],
         json.loads(json.dumps(lab.handle_request(wish))),
     )
-    assert said | {"serial": 0} == other | {"serial": 0}
+    assert reply | {"serial": 0} == other | {"serial": 0}
 
 
 @pytest.mark.parametrize(
@@ -91,15 +91,15 @@ def test_the_progress_callback_can_stop_a_cell(
     source = (
         "import time\nfor each in range(50):\n    time.sleep(0.02)\n    print(each)"
     )
-    heard: list[str] = []
+    updates: list[str] = []
 
-    def stop(news: str) -> bool:
-        heard.append(news)
+    def stop(update: str) -> bool:
+        updates.append(update)
         return True
 
-    said = ask({"kind": "run", "payload": {"cell": 1, "source": source}}, stop)
-    assert said["answer"]["outputs"][-1]["ename"] == "Stopped"
-    assert len(heard) == 1
+    reply = ask({"kind": "run", "payload": {"cell": 1, "source": source}}, stop)
+    assert reply["answer"]["outputs"][-1]["ename"] == "Stopped"
+    assert len(updates) == 1
 
 
 def test_an_interrupt_outside_the_cell_gets_an_error_reply(
@@ -109,7 +109,7 @@ def test_an_interrupt_outside_the_cell_gets_an_error_reply(
         raise KeyboardInterrupt
 
     monkeypatch.setattr(Cells, "run", interrupted)
-    said = ask({"kind": "run", "payload": {"cell": 1, "source": "1"}})
-    assert said == {
+    reply = ask({"kind": "run", "payload": {"cell": 1, "source": "1"}})
+    assert reply == {
         "problem": {"name": "KeyboardInterrupt", "text": "KeyboardInterrupt"}
     }

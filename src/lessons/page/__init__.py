@@ -4,9 +4,9 @@ A web worker starts Pyodide, imports this package and passes it JSON requests, o
 time. The same code runs in ordinary CPython:
 
 >>> import asyncio, json, sys
->>> from lessons.page import answerer
->>> main = sys.modules["__main__"]  # answerer() replaces this module.
->>> answer = answerer()
+>>> from lessons.page import create_handler
+>>> main = sys.modules["__main__"]  # create_handler() replaces this module.
+>>> answer = create_handler()
 >>> request = {"kind": "run", "payload": {"cell": 1, "source": "1 + 1"}}
 >>> reply = asyncio.run(answer(json.dumps(request), lambda update: False))
 >>> json.loads(reply)["answer"]["outputs"]
@@ -18,6 +18,6 @@ is the worker itself, and ``run.js`` makes cells editable.
 """
 
 from lessons.page.cells import Cells
-from lessons.page.requests import BadRequest, Stopped, answerer
+from lessons.page.requests import BadRequest, Stopped, create_handler
 
-__all__ = ["BadRequest", "Cells", "Stopped", "answerer"]
+__all__ = ["BadRequest", "Cells", "Stopped", "create_handler"]

@@ -5,26 +5,26 @@ from __future__ import annotations
 from collections.abc import Awaitable, Callable
 from typing import Any
 
-from lessons.page.requests import answerer
+from lessons.page.requests import create_handler
 
 
 def serve() -> Callable[[str, Callable[[str], Any]], Awaitable[str]]:
     """Return the request handler for the worker. Needs Pyodide.
 
-    The handler's ``news`` argument is a JavaScript function that receives progress
+    The handler's second argument is a JavaScript function that receives progress
     updates, and returns a promise of whether the reader wants to stop. Python can only
     wait for that promise in browsers with JavaScript Promise Integration; elsewhere the
     request runs to completion.
     """
     from pyodide.ffi import can_run_sync, run_sync
 
-    answer = answerer()
+    answer = create_handler()
 
-    async def asked(request: str, news: Callable[[str], Any]) -> str:
-        def heard(text: str) -> bool:
-            wanted = news(text)
-            return bool(run_sync(wanted)) if can_run_sync() else False
+    async def handle(request: str, send_progress: Callable[[str], Any]) -> str:
+        def should_stop(text: str) -> bool:
+            promise = send_progress(text)
+            return bool(run_sync(promise)) if can_run_sync() else False
 
-        return await answer(request, heard)
+        return await answer(request, should_stop)
 
-    return asked
+    return handle

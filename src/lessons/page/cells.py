@@ -20,7 +20,7 @@ from lessons.page.errors import is_missing_server, problem_of
 from lessons.page.figures import figures
 from lessons.page.outputs import Output, Outputs, Printed
 
-Tell = Callable[[dict[str, Any]], None]
+ProgressCallback = Callable[[dict[str, Any]], None]
 
 
 class Cells:
@@ -37,21 +37,24 @@ class Cells:
         sys.modules["__main__"] = self.main
 
     async def run(
-        self, source: str, number: int, tell: Tell = lambda news: None
+        self,
+        source: str,
+        number: int,
+        on_progress: ProgressCallback = lambda update: None,
     ) -> list[Output]:
         """Run a cell.
 
         Args:
             source: The cell's code. Top-level ``await`` is allowed.
             number: The cell's number on the page, used in tracebacks.
-            tell: Called periodically with ``{"printed": text}`` while the cell produces
-                output.
+            on_progress: Called periodically with ``{"printed": text}`` while the
+                cell produces output.
 
         Returns:
             The outputs in nbformat form. Any exception, including KeyboardInterrupt,
             becomes the last output.
         """
-        outputs = Outputs(lambda printed: tell({"printed": printed}))
+        outputs = Outputs(lambda printed: on_progress({"printed": printed}))
         self.main.__dict__["display"] = outputs.display
         with (
             redirect_stdout(Printed(outputs, "stdout")),
@@ -115,20 +118,20 @@ def quietly() -> Iterator[None]:
     reference cycle, Python 3.14 may collect the tasks first, during an unrelated later
     cell.
     """
-    tell = sys.unraisablehook
+    previous_hook = sys.unraisablehook
 
     def hook(lost: sys.UnraisableHookArgs) -> None:
         if not (
             inspect.iscoroutine(lost.object)
             or "<coroutine object" in (lost.err_msg or "")
         ):
-            tell(lost)
+            previous_hook(lost)
 
     sys.unraisablehook = hook
     try:
         yield
     finally:
-        sys.unraisablehook = tell
+        sys.unraisablehook = previous_hook
 
 
 def is_silenced(source: str) -> bool:

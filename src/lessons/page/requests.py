@@ -7,10 +7,8 @@ from collections.abc import Awaitable, Callable
 from typing import Any
 
 from lessons.node.errors import LessonsError
-from lessons.page.cells import Cells
+from lessons.page.cells import Cells, ProgressCallback
 from lessons.page.outputs import Output
-
-Tell = Callable[[dict[str, Any]], None]
 
 
 class BadRequest(LessonsError, ValueError):
@@ -27,13 +25,15 @@ class RequestHandler:
     def __init__(self) -> None:
         self.cells = Cells()
 
-    async def answer(self, request: Any, tell: Tell) -> dict[str, Any]:
+    async def answer(
+        self, request: Any, on_progress: ProgressCallback
+    ) -> dict[str, Any]:
         """Handle a request of kind "run" or "lab".
 
         Args:
             request: For example ``{"kind": "run", "payload": {"cell": 3, "source": "1 +
                 1"}}``.
-            tell: Receives progress updates.
+            on_progress: Receives progress updates.
 
         Raises:
             BadRequest: The request is malformed.
@@ -48,29 +48,31 @@ class RequestHandler:
         if kind == "run":
             return {
                 "outputs": await self._run(
-                    payload.get("source"), payload.get("cell"), tell
+                    payload.get("source"), payload.get("cell"), on_progress
                 )
             }
         if kind == "lab":
             from lessons import lab  # Only pages with a lab need this import.
 
-            return lab.handle_request(payload, lambda part: tell({"done": part}))
+            return lab.handle_request(payload, lambda part: on_progress({"done": part}))
         raise BadRequest(f"kind is {kind!r}: it must be 'run' or 'lab'")
 
-    async def _run(self, source: object, cell: object, tell: Tell) -> list[Output]:
+    async def _run(
+        self, source: object, cell: object, on_progress: ProgressCallback
+    ) -> list[Output]:
         if not isinstance(source, str):
             raise BadRequest(f"source is {source!r}: it must be the text of a cell")
         if not isinstance(cell, int):
             raise BadRequest(
                 f"cell is {cell!r}: it must be the number of a cell on its page"
             )
-        return await self.cells.run(source, cell, tell)
+        return await self.cells.run(source, cell, on_progress)
 
 
-Answerer = Callable[[str, Callable[[str], bool]], Awaitable[str]]
+JsonHandler = Callable[[str, Callable[[str], bool]], Awaitable[str]]
 
 
-def answerer() -> Answerer:
+def create_handler() -> JsonHandler:
     """Create the request handler for one page.
 
     This creates a :class:`Cells`, and so replaces the ``__main__`` module.
@@ -83,20 +85,20 @@ def answerer() -> Answerer:
     """
     handler = RequestHandler()
 
-    async def answer(request: str, news: Callable[[str], bool]) -> str:
-        def tell(what: dict[str, Any]) -> None:
-            if news(json.dumps(what)):
+    async def answer(request: str, send_progress: Callable[[str], bool]) -> str:
+        def on_progress(update: dict[str, Any]) -> None:
+            if send_progress(json.dumps(update)):
                 raise Stopped("stopped by the reader")
 
         try:
-            said = {"answer": await handler.answer(json.loads(request), tell)}
+            reply = {"answer": await handler.answer(json.loads(request), on_progress)}
         except (
             Exception,
             KeyboardInterrupt,
         ) as error:
             # An interrupt can arrive just before the cell starts.
             name = type(error).__name__
-            said = {"problem": {"name": name, "text": str(error) or name}}
-        return json.dumps(said)
+            reply = {"problem": {"name": name, "text": str(error) or name}}
+        return json.dumps(reply)
 
     return answer

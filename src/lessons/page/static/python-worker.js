@@ -3,7 +3,7 @@
  * package, and handles opaque JSON requests one at a time.
  *
  * It receives {boot: {folder, pyodide, lock, packages, bytes}, buffer}, {number, request}, {number, packages} and
- * {stop: number}. It sends {loaded}, {ready}, {failed}, {number, news} and {number, answer}.
+ * {stop: number}. It sends {loaded}, {ready}, {failed}, {number, update} and {number, answer}.
  */
 
 let python = null;
@@ -50,11 +50,11 @@ async function load(number, packages) {
 /** Handle one request. Progress updates are forwarded, and each returns whether to stop. */
 async function serve(number, request) {
   if (stopped.has(number)) return postMessage({ number, stopped: true });
-  const news = (text) => {
-    postMessage({ number, news: text });
+  const sendProgress = (text) => {
+    postMessage({ number, update: text });
     return new Promise((resolve) => setTimeout(() => resolve(stopped.has(number))));
   };
-  postMessage({ number, answer: await answer.callPromising(request, news) });
+  postMessage({ number, answer: await answer.callPromising(request, sendProgress) });
 }
 
 self.onmessage = ({ data }) => {

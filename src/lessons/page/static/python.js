@@ -124,7 +124,7 @@
       const boot = {};
       const ready = new Promise((resolve, reject) => Object.assign(boot, { resolve, reject }));
       this.#waiting.set(0, boot);
-      worker.onmessage = ({ data }) => this.#hear(data);
+      worker.onmessage = ({ data }) => this.#onMessage(data);
       worker.onerror = ({ message }) => {
         if (this.state === "starting") boot.reject(new Error(message || `${script} could not be loaded`));
         else this.#end(new Error(`Python has ended: ${message}. Running a cell restarts it.`));
@@ -148,12 +148,12 @@
       return Promise.reject(error);
     }
 
-    #hear({ loaded, ready, number = 0, news, answer, stopped, failed }) {
+    #onMessage({ loaded, ready, number = 0, update, answer, stopped, failed }) {
       const waiting = this.#waiting.get(number);
       if (loaded !== undefined) {
         this.progress = loaded;
         this.dispatchEvent(new Event("progress"));
-      } else if (news) waiting?.onProgress?.(JSON.parse(news));
+      } else if (update) waiting?.onProgress?.(JSON.parse(update));
       else if (ready) waiting?.resolve();
       else if (stopped) waiting?.reject(new Stopped("Stopped before it began."));
       else if (failed) waiting?.reject(new Error(failed));

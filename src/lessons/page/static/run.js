@@ -267,10 +267,10 @@
       this.element.setAttribute("aria-busy", "true");
       const begin = performance.now();
       try {
-        const news = ({ printed }) =>
+        const onProgress = ({ printed }) =>
           printed && this.say(`Running … ${printed.trimEnd().split("\n").at(-1).slice(-60)}`);
         const source = this.source(this.text);
-        const { outputs } = await python.request("run", { cell: this.number, source }, { onProgress: news });
+        const { outputs } = await python.request("run", { cell: this.number, source }, { onProgress });
         this.ran = true;
         this.finish(outputs, (performance.now() - begin) / 1000);
       } catch (error) {
