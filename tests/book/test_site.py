@@ -187,6 +187,7 @@ def broken_links(site: Path) -> list[str]:
     }
     # Cached, because all pages in a folder have the same sidebar links.
     find = cache(lambda folder, relative: (folder / unquote(relative)).resolve())
+    exists = cache(Path.exists)
     broken = []
     for path, page in pages.items():
         for link in page.links:
@@ -197,7 +198,7 @@ def broken_links(site: Path) -> list[str]:
             missing_name = (
                 target in pages and anchor_of(parts.fragment) not in pages[target].names
             )
-            if not target.exists() or missing_name:
+            if not exists(target) or missing_name:
                 broken.append(f"{path.relative_to(site.resolve())}: {link}")
     return broken
 

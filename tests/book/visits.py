@@ -46,6 +46,7 @@ MARK_NEW_STYLES = """known => {
 PLAIN_CODE = """() => {
     for (const word of document.querySelectorAll("pre span"))
         if (word.getAttributeNames().every(name => name === "class")) word.replaceWith(...word.childNodes);
+    for (const listing of document.querySelectorAll("pre")) listing.normalize();
 }"""  # noqa: E501
 
 # Runs the default rules of axe-core that can report a serious or critical violation.

@@ -98,6 +98,8 @@ def test_task_report_and_solution_look_right_without_the_book(
         "it => getComputedStyle(it).color"
     )
     assert page.evaluate("document.documentElement.scrollWidth") <= width
-    result: Any = Axe().run(page, options={"preload": False})
+    result: Any = Axe().run(
+        page, options={"preload": False, "resultTypes": ["violations"]}
+    )
     assert result.violations_count == 0, result.generate_report()
     save_screenshot(page, f"report-live-{width}-{theme}.png", full_page=True)

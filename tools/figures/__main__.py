@@ -16,7 +16,7 @@ from playwright.sync_api import sync_playwright
 
 from tests.browser import FLAGS, chromium_path
 from tools.figures.outputs import collect
-from tools.figures.review import DARK, LAPTOP, PHONE, review
+from tools.figures.review import DARK, LAPTOP, PHONE, open_review_page, review
 from tools.figures.sheets import contact_sheets
 
 
@@ -45,11 +45,12 @@ def main() -> int:
         browser = playwright.chromium.launch(
             executable_path=chromium_path(), args=list(FLAGS)
         )
+        page = open_review_page(browser)
         for view, shown in ((LAPTOP, outputs), (PHONE, outputs), (DARK, outputs[:1])):
             for pattern in (f"*-{view.name}.png", f"sheet-{view.name}-*.png"):
                 for stale in folder.glob(pattern):
                     stale.unlink()
-            found, shots = review(browser, shown, view, folder)
+            found, shots = review(page, shown, view, folder)
             if view != DARK:  # Its layout is the same as in light mode.
                 problems += found
             print(*contact_sheets(shots, folder / f"sheet-{view.name}"), sep="\n")

@@ -30,8 +30,20 @@ DARK = View("dark", 1366, "dark", 12)
 _SCRIPTS = ("checks.js", "states.js")
 
 
+def open_review_page(browser: Browser) -> Page:
+    """Open a page for ``review``. Reusing it keeps the browser's caches warm."""
+    page = browser.new_page(reduced_motion="reduce")
+    page.expose_function(
+        "python", lambda text: json.dumps(handle_request(json.loads(text)))
+    )
+    page.add_init_script("localStorage.clear(); sessionStorage.clear()")
+    for script in _SCRIPTS:
+        page.add_init_script(path=Path(__file__).with_name(script))
+    return page
+
+
 def review(
-    browser: Browser,
+    page: Page,
     outputs: list[Output],
     view: View,
     folder: Path,
@@ -40,7 +52,7 @@ def review(
     """Check every figure, every step of an animation and every mark of a player.
 
     Args:
-        browser: A running browser.
+        page: A page from ``open_review_page``.
         outputs: The figures.
         view: The window to use.
         folder: Where the test page and the screenshots are written.
@@ -51,36 +63,30 @@ def review(
     """
     problems: list[str] = []
     shots = []
-    with browser.new_context(
-        viewport={"width": view.width, "height": 900},
-        reduced_motion="reduce",
-        color_scheme="dark" if view.theme == "dark" else "light",
-    ) as context:
-        page = context.new_page()
-        page.on("pageerror", lambda error: problems.append(f"script error: {error}"))
-        _load(page, outputs, view, folder)
-        names = [output.name for output in outputs]
-        seen = set()
-        for figure, state, found in _states(page, names, view, pause=shoot):
-            name = "-".join(filter(None, [figure, state, view.name]))
-            for problem in found:
-                if (figure, problem) not in seen:
-                    seen.add((figure, problem))
-                    problems.append(f"{name}: {problem}")
-            if shoot:
-                shots.append(folder / f"{name}.png")
-                page.locator(f'[id="{figure}"]').screenshot(path=shots[-1])
+    _load(page, outputs, view, folder)
+    names = [output.name for output in outputs]
+    seen = set()
+    for figure, state, found in _states(page, names, view, pause=shoot):
+        name = "-".join(filter(None, [figure, state, view.name]))
+        for problem in found:
+            if (figure, problem) not in seen:
+                seen.add((figure, problem))
+                problems.append(f"{name}: {problem}")
+        if shoot:
+            shots.append(folder / f"{name}.png")
+            page.locator(f'[id="{figure}"]').screenshot(path=shots[-1])
+    problems += [f"script error: {error}" for error in page.page_errors()]
     return problems, shots
 
 
 def _load(page: Page, outputs: list[Output], view: View, folder: Path) -> None:
     path = folder / "figures.html"
     path.write_text(page_html(outputs), "utf-8")
-    page.expose_function(
-        "python", lambda text: json.dumps(handle_request(json.loads(text)))
-    )
-    for script in _SCRIPTS:
-        page.add_init_script(path=Path(__file__).with_name(script))
+    # Hide the previous figures, so that they are not laid out again at the new size.
+    page.evaluate("document.documentElement.style.display = 'none'")
+    page.set_viewport_size({"width": view.width, "height": 900})
+    page.emulate_media(color_scheme="dark" if view.theme == "dark" else "light")
+    page.clear_page_errors()
     page.goto(path.resolve().as_uri())
     page.evaluate("theme => document.documentElement.dataset.theme = theme", view.theme)
 

@@ -179,7 +179,9 @@ def test_the_status_page_is_live_accessible_and_self_contained(
     for theme, width in (("light", 1280), ("dark", 360)):
         page.emulate_media(color_scheme=theme)
         page.set_viewport_size({"width": width, "height": 800})
-        result = Axe().run(page, options={"preload": False})
+        result = Axe().run(
+            page, options={"preload": False, "resultTypes": ["violations"]}
+        )
         assert result.violations_count == 0, result.generate_report()
         assert page.evaluate("document.documentElement.scrollWidth") <= width
     assert page.foreign == page.errors == []

@@ -4,8 +4,6 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
-from playwright.sync_api import expect
-
 from tests.page.browser.reader import FIRST, TIMEOUT
 
 if TYPE_CHECKING:
@@ -43,4 +41,5 @@ def move_a_slider(tab: Page) -> None:
     run(tab, FIRST, SLIDER)
     tab.locator(".widget-slider .noUi-handle").focus()
     tab.keyboard.press("ArrowRight")
-    expect(tab.get_by_text("squared: 16")).to_be_visible(timeout=TIMEOUT)
+    # Unlike wait_for, expect would take a snapshot of the whole page at every poll.
+    tab.locator(".widget-html", has_text="squared: 16").wait_for()

@@ -5,9 +5,8 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import pytest
-from playwright.sync_api import expect
 
-from tests.page.browser.reader import SECOND, TIMEOUT
+from tests.page.browser.reader import SECOND
 from tests.page.browser.tab import move_a_slider, open_notebook, run
 
 if TYPE_CHECKING:
@@ -37,7 +36,7 @@ def test_widgets_and_players_work_under_the_policy_without_external_requests(
     tab = open_notebook(page, guarded)
     move_a_slider(tab)
     run(tab, SECOND, PLAYER)
-    expect(tab.locator(".jp-OutputArea .lp").first).to_be_visible(timeout=TIMEOUT)
+    tab.locator(".jp-CodeCell").nth(SECOND - 1).locator(".jp-OutputArea .lp").wait_for()
     assert foreign == []
     assert [text for text in said if "Content Security Policy" in text] == []
 

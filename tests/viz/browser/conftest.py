@@ -1,4 +1,4 @@
-"""A fixture that opens players in a page."""
+"""Fixtures that open players and figures in a page."""
 
 from __future__ import annotations
 
@@ -10,9 +10,16 @@ import pytest
 
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open
+from tools.figures.review import open_review_page
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Page
+    from playwright.sync_api import Browser, Page
+
+
+@pytest.fixture(scope="module")
+def review_page(browser: Browser) -> Page:
+    """The page in which a module's tests check the legibility of figures."""
+    return open_review_page(browser)
 
 
 @pytest.fixture

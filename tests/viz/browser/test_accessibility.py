@@ -170,9 +170,9 @@ def test_axe_finds_no_accessibility_violations(
     second.get_by_role("button", name="Inspect").click()
     page.locator(".lp-all-lights").filter(visible=True).first.click()
     page.locator(".lp-light summary").filter(visible=True).first.click()
-    result = Axe().run(
-        page, options={"preload": False}
-    )  # do not fetch style sheets over HTTP
+    # Do not fetch style sheets over HTTP, or describe the elements that pass.
+    options = {"preload": False, "resultTypes": ["violations"]}
+    result = Axe().run(page, options=options)
     assert result.violations_count == 0, result.generate_report()
 
 

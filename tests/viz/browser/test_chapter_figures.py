@@ -12,7 +12,7 @@ from tools.figures.outputs import collect
 from tools.figures.review import LAPTOP, PHONE, review
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser
+    from playwright.sync_api import Page
 
 CHAPTERS = sorted(
     "/".join(path.parts[-3:-1]) for path in SRC.glob("lessons/*/*/minimal.py")
@@ -21,12 +21,12 @@ CHAPTERS = sorted(
 
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_the_figures_are_legible(
-    browser: Browser, chapter: str, tmp_path: Path
+    review_page: Page, chapter: str, tmp_path: Path
 ) -> None:
     outputs, problems = collect(chapter)
     assert outputs, "the notebook has no stored figures"
     for view in (LAPTOP, PHONE):
-        problems += review(browser, outputs, view, tmp_path, shoot=False)[0]
+        problems += review(review_page, outputs, view, tmp_path, shoot=False)[0]
     assert not problems, "\n".join(
         [f"python -m tools.figures {chapter} FOLDER", *problems]
     )

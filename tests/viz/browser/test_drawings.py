@@ -18,7 +18,7 @@ from tools.figures.outputs import Output, collect, page_html
 from tools.figures.review import LAPTOP, PHONE, View, review
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Browser, Page
+    from playwright.sync_api import Page
 
 EXAMPLES = (
     "architecture,layers,scene,animation,logs,states,"
@@ -41,12 +41,16 @@ def centre(page: Page, selector: str) -> tuple[float, float]:
 
 
 @pytest.mark.parametrize("view", [LAPTOP, PHONE], ids=lambda view: view.name)
-def test_the_examples_are_legible(browser: Browser, view: View, tmp_path: Path) -> None:
+def test_the_examples_are_legible(
+    review_page: Page, view: View, tmp_path: Path
+) -> None:
     outputs, _ = collect(f"drawing_examples:{EXAMPLES}")
-    assert review(browser, outputs, view, tmp_path, shoot=False)[0] == []
+    assert review(review_page, outputs, view, tmp_path, shoot=False)[0] == []
 
 
-def test_the_checks_find_each_kind_of_problem(browser: Browser, tmp_path: Path) -> None:
+def test_the_checks_find_each_kind_of_problem(
+    review_page: Page, tmp_path: Path
+) -> None:
     figures: dict[str, Content] = {
         "overlaps": Canvas([At(0, 0, "first"), At(5, 0, "second")]),
         "raw repr": "['a', 'b']",
@@ -63,8 +67,9 @@ def test_the_checks_find_each_kind_of_problem(browser: Browser, tmp_path: Path) 
     pages["smaller than 12 px"] = svg.format(9, "tiny")
     pages["clipped"] = svg.format(14, "much too long for its picture")
     pages["truncated"] = svg.format(14, "re…a")
+    pages["script error"] = "<script>throw new Error('a script error')</script>"
     outputs = [Output(name, html) for name, html in pages.items()]
-    problems, _ = review(browser, outputs, LAPTOP, tmp_path, shoot=False)
+    problems, _ = review(review_page, outputs, LAPTOP, tmp_path, shoot=False)
     for name in pages:
         found = [each.partition(": ")[2] for each in problems if each.startswith(name)]
         assert any(name in problem for problem in found), (name, problems)

@@ -46,7 +46,9 @@ def test_timers_captions_and_lists_fit_and_are_accessible(
     show(documents.replicas(), theme=theme)
     scrub(page, CAUGHT_UP - 1)
     assert page.evaluate("document.documentElement.scrollWidth") <= width
-    result: Any = Axe().run(page, options={"preload": False})
+    result: Any = Axe().run(
+        page, options={"preload": False, "resultTypes": ["violations"]}
+    )
     assert result.violations_count == 0, result.generate_report()
 
 
