@@ -11,16 +11,20 @@ import pytest
 from hypothesis import HealthCheck, settings
 from hypothesis.internal.conjecture import providers
 
-from tests import oracles, startup
+from tests import kernel, oracles
 from tests.browser import browser, page  # noqa: F401
 from tests.chapters.times import Times
+from tests.effort import examples
 from tests.second_try import SecondTry
-from tests.tiers import Tiers
+from tests.tiers import Tiers, file_of
+
+gc.set_threshold(kernel.GC_THRESHOLD)
 
 # A busy machine must not fail a test. Settings made earlier (in Pyodide) are kept.
 settings.register_profile(
     "unhurried",
     settings.default,
+    max_examples=min(settings.default.max_examples, examples(100)),
     deadline=None,
     suppress_health_check=[HealthCheck.too_slow],
 )
@@ -82,7 +86,21 @@ def pytest_configure(config: pytest.Config) -> None:
         # nbval pretty-prints every message from the kernel, even with its debug log
         # turned off. Pass the message as it is, and the logger formats it on demand.
         nbval.kernel.pformat = lambda message: message
-        os.environ["PYTHONSTARTUP"] = startup.__file__
+        kernel.use_for_nbval()
+
+
+@pytest.hookimpl(wrapper=True)
+def pytest_make_collect_report(collector: pytest.Collector) -> Any:
+    """Make every second xdist worker collect directories in reverse order.
+
+    Every worker imports every test file. In a fresh clone, workers that went in the
+    same order would all compile each file, instead of using each other's bytecode.
+    """
+    report = yield
+    worker = getattr(collector.config, "workerinput", {}).get("workerid", "gw0")
+    if isinstance(collector, pytest.Directory) and int(worker.removeprefix("gw")) % 2:
+        report.result.reverse()
+    return report
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
@@ -92,11 +110,11 @@ def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
     items.sort(key=_starting_order)  # Stable, so a file's tests keep their order.
 
 
-def _starting_order(item: pytest.Item) -> int:
+def _starting_order(item: pytest.Item) -> tuple[int, str]:
     for position, prefix in enumerate(SLOW_FILES):
         if item.nodeid.startswith(prefix):
-            return position
-    return len(SLOW_FILES)
+            return position, file_of(item)
+    return len(SLOW_FILES), file_of(item)
 
 
 def pytest_collection_finish() -> None:

@@ -1,6 +1,6 @@
 """Every chapter's scenarios keep their invariants, and recover after the last fault.
 
-The first tier runs a few seeds and the second runs more. ``make sweep`` runs 1,000.
+The first tier runs one seed and the second runs more. ``make sweep`` runs 1,000.
 """
 
 from __future__ import annotations
@@ -11,8 +11,8 @@ from lessons.chapters import chapters_declaring, declaration
 from lessons.check import Sweep, sweep
 from tests.effort import LONG
 
-SEEDS = {"first": range(2), "further": range(2, 30 if LONG else 8)}
-#: To save time, each tier runs only two seeds of these variants of other scenarios.
+SEEDS = {"first": range(1), "further": range(1, 30 if LONG else 8)}
+#: To save time, the second tier runs only three seeds of these variants.
 VARIANTS = (
     "any_process",
     "dashboards",
@@ -45,5 +45,5 @@ def test_no_seed_breaks_a_rule_and_all_is_well_in_the_end(
     name: str, world: Sweep, seeds: range
 ) -> None:
     if name in VARIANTS:
-        seeds = seeds[:2]
+        seeds = seeds[:3]
     assert [str(failure) for failure in sweep(world, seeds).failures] == []

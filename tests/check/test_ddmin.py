@@ -10,6 +10,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from lessons.check.shrinking import ddmin
+from tests.effort import examples
 
 Fails = Callable[[Sequence[int]], bool]
 
@@ -28,7 +29,7 @@ def test_exactly_the_necessary_items_remain(size: int, needed: set[int]) -> None
 
 
 @given(st.integers(1, 12), st.integers(), st.floats(0.05, 0.95))
-@settings(derandomize=True, deadline=None, max_examples=300)
+@settings(derandomize=True, deadline=None, max_examples=examples(300))
 def test_the_result_is_1_minimal_for_any_predicate(
     size: int, seed: int, odds: float
 ) -> None:

@@ -15,9 +15,10 @@ from hypothesis import strategies as st
 from lessons.lab import InvalidLabRequest, LabState, from_link, to_link
 from lessons.lab.state import MOST_ACTIONS, MOST_JSON, from_text
 from lessons.sim import Action
+from tests.effort import examples
 
 PROPERTY_SETTINGS = settings(
-    derandomize=True, deadline=None, max_examples=60, database=None
+    derandomize=True, deadline=None, max_examples=examples(60), database=None
 )
 WORDS = st.text(max_size=12)
 TIMES = st.floats(0, 60, allow_nan=False)

@@ -6,6 +6,8 @@ import os
 
 import pytest
 
+from lessons.chapters import chapters
+from tests.effort import LONG
 from tests.page.chapters import compared
 from tests.page.inside import AT_HOME, Inside
 
@@ -14,6 +16,19 @@ ONLY = os.environ.get("LESSONS_ONLY")
 # its time. That part runs in Pyodide only when the chapter is tested on its own: make
 # test ONLY=...
 UNTIL = None if ONLY else "## Break it"
+# The golden transcripts cover every chapter. The regular run also executes one notebook
+# from each part, and the long run executes them all.
+ONE_PER_PART = (
+    "foundations/clocks",
+    "partitioning/hash_ring",
+    "replication/quorums",
+    "agreement/raft",
+    "storage/sql_engine",
+    "dataflow/message_queue",
+    "operations/scheduler",
+    "capstone/user_service",
+)
+NOTEBOOKS = chapters() if LONG else ONE_PER_PART
 TESTS = (
     "tests/node",
     "tests/trace",
@@ -54,22 +69,36 @@ def test_the_core_and_its_transcripts_are_the_same_in_a_page(inside: Inside) -> 
     assert done.returncode == 0, f"{done.stdout[-3000:]}{done.stderr[-1000:]}"
 
 
-@pytest.mark.parametrize("chapters", [ONLY or "*/*"])
+@pytest.mark.parametrize(
+    "names", [(ONLY,) if ONLY else NOTEBOOKS], ids=[ONLY or "book"]
+)
 def test_chapters_give_the_stored_outputs_in_a_page(
-    inside: Inside, chapters: str
+    inside: Inside, names: tuple[str, ...]
 ) -> None:
     """All chapters share one Python, which starts and compiles the kit only once."""
     code = f"""
 from pathlib import Path
 from tests.page.chapters import differences
-notebooks = sorted(Path("notebooks").glob("{chapters}.ipynb"))
-assert notebooks
+notebooks = [Path("notebooks", name + ".ipynb") for name in {names!r}]
 found = [words for notebook in notebooks for words in await differences(notebook, {UNTIL!r})]
 print("\\n".join(found))
 len(found) > 0
 """  # noqa: E501
     done = inside.run(AT_HOME + code)
     assert done.returncode == 0, f"{done.stdout[-3000:]}{done.stderr[-1000:]}"
+
+
+def test_a_standard_module_is_compiled_only_once(inside: Inside) -> None:
+    done = inside.run(
+        """
+import sys
+compiled = []
+sys.addaudithook(lambda event, args: event == "compile" and compiled.append(args[1]))
+import colorsys
+print(compiled.count(colorsys.__file__))
+0"""
+    )
+    assert done.stdout.strip() == "1", done.stderr
 
 
 def test_the_comparison_detects_changed_outputs() -> None:

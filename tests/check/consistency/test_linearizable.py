@@ -32,6 +32,7 @@ from tests.check.consistency.worlds import (
     mutations,
     op,
 )
+from tests.effort import examples
 
 CASES: dict[str, tuple[Model, bool, list[Operation]]] = {
     "nothing happened": (Register(), True, []),
@@ -286,7 +287,7 @@ def test_example_histories_get_the_expected_verdict(case: str) -> None:
 
 
 @pytest.mark.parametrize("name", MODELS)
-@settings(max_examples=60, deadline=None)
+@settings(max_examples=examples(60), deadline=None)
 @given(st.data())
 def test_an_execution_of_a_single_copy_is_linearizable(
     name: str, data: st.DataObject
@@ -324,7 +325,7 @@ def is_a_linearization(
 
 @pytest.mark.extended
 @pytest.mark.parametrize("name", MODELS)
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 @given(st.data())
 def test_verdicts_on_mutated_histories_match_brute_force(
     name: str, data: st.DataObject
@@ -334,7 +335,7 @@ def test_verdicts_on_mutated_histories_match_brute_force(
     assert linearizable(history, model).holds is brute_force(history, model)
 
 
-@settings(max_examples=80, deadline=None)
+@settings(max_examples=examples(80), deadline=None)
 @given(mutations(MODELS["KeyValue"], most=10))
 def test_lookahead_does_not_change_the_verdict(history: list[Operation]) -> None:
     model = MODELS["KeyValue"]

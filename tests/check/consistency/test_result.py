@@ -32,6 +32,7 @@ from lessons.check.consistency.models import (
 from lessons.node import message, strict_equal
 from lessons.trace import Invoked, Operation, Returned, Trace
 from tests.check.consistency.worlds import MODELS, op
+from tests.effort import examples
 from tests.viz.runs import Script
 
 STALE = "ann [write 1]\nbob             [read = 0]"
@@ -281,7 +282,7 @@ VALUES = st.recursive(
 
 @pytest.mark.extended
 @pytest.mark.parametrize("name", MODELS)
-@settings(max_examples=51, deadline=None)
+@settings(max_examples=examples(51), deadline=None)
 @given(st.data())
 def test_histories_with_arbitrary_values_get_a_verdict(
     name: str, data: st.DataObject

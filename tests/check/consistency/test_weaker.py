@@ -28,6 +28,7 @@ from tests.check.consistency.worlds import (
     mutations,
     op,
 )
+from tests.effort import examples
 
 Check = Callable[..., ConsistencyResult]
 CHECKS: tuple[Check, ...] = (linearizable, sequentially_consistent, causally_consistent)
@@ -124,7 +125,7 @@ def test_the_three_definitions_differ(case: str) -> None:
     )
 
 
-@settings(max_examples=80, deadline=None)
+@settings(max_examples=examples(80), deadline=None)
 @given(mutations(MODELS["Register"], most=6))
 def test_linearizable_implies_sequential_implies_causal(
     history: list[Operation],
@@ -242,7 +243,7 @@ def read_write_histories(draw: st.DrawFn) -> list[Operation]:
     return history
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 @given(read_write_histories())
 def test_causal_consistency_matches_its_definition(
     history: list[Operation],

@@ -24,6 +24,7 @@ from lessons.check.histories import (
 )
 from lessons.trace import Operation
 from tests.check.consistency.worlds import MODELS, executions
+from tests.effort import examples
 
 # EDN
 
@@ -368,7 +369,7 @@ def test_files_must_be_utf_8(tmp_path: Path) -> None:
 
 
 @pytest.mark.parametrize("read", [jepsen_etcd, jepsen_kv, from_json])
-@settings(max_examples=102, deadline=None)
+@settings(max_examples=examples(102), deadline=None)
 @given(text=st.text(alphabet='{}[]():"\\,# \n\t01nil:invokeread', max_size=60))
 def test_arbitrary_text_is_parsed_or_rejected_with_a_line_number(
     read: Callable[[str], RecordedHistory], text: str

@@ -22,6 +22,7 @@ from lessons.check.isolation import (
 )
 from tests.check.isolation.brute_force import is_serializable, is_snapshot_isolated
 from tests.check.isolation.databases import DATABASES, Workload
+from tests.effort import examples
 
 SEEDS = range(40)
 ALLOWED = {
@@ -172,7 +173,7 @@ def simulated_histories(lists: bool) -> st.SearchStrategy[list[TxnRecord]]:
     )
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 @given(histories(lists=True) | simulated_histories(lists=True))
 def test_serializability_of_list_histories_matches_brute_force(
     history: list[TxnRecord],
@@ -182,7 +183,7 @@ def test_serializability_of_list_histories_matches_brute_force(
     )
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 @given(histories(lists=True) | simulated_histories(lists=True))
 def test_strict_serializability_of_list_histories_matches_brute_force(
     history: list[TxnRecord],
@@ -223,7 +224,7 @@ def _longest(history: list[TxnRecord], key: str) -> tuple[int, ...]:
 
 
 @pytest.mark.extended
-@settings(max_examples=75, deadline=None)
+@settings(max_examples=examples(75), deadline=None)
 @given(histories(lists=True).map(reads_all))
 def test_snapshot_isolation_matches_brute_force_when_every_append_was_read(
     history: list[TxnRecord],
@@ -233,7 +234,7 @@ def test_snapshot_isolation_matches_brute_force_when_every_append_was_read(
     ) == is_snapshot_isolated(history)
 
 
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 @given(histories(lists=False) | simulated_histories(lists=False))
 def test_register_histories_have_no_false_positives(
     history: list[TxnRecord],
@@ -247,7 +248,7 @@ def test_register_histories_have_no_false_positives(
     assert strict or not is_serializable(history, in_real_time=True)
 
 
-@settings(max_examples=50, deadline=None)
+@settings(max_examples=examples(50), deadline=None)
 @given(
     st.booleans().flatmap(lambda lists: histories(lists) | simulated_histories(lists)),
     st.randoms(use_true_random=False),
@@ -272,7 +273,7 @@ def kinds(verdict: IsolationResult) -> tuple[tuple[str, ...], set[str]]:
     }
 
 
-@settings(max_examples=50, deadline=None)
+@settings(max_examples=examples(50), deadline=None)
 @given(
     st.booleans().flatmap(lambda lists: histories(lists) | simulated_histories(lists))
 )
@@ -283,7 +284,7 @@ def test_real_time_order_does_not_affect_levels_that_ignore_it(
     assert check_isolation(history, "real-time").levels[: len(plain)] == plain
 
 
-@settings(max_examples=50, deadline=None)
+@settings(max_examples=examples(50), deadline=None)
 @given(
     st.booleans().flatmap(lambda lists: histories(lists) | simulated_histories(lists))
 )

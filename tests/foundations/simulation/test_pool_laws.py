@@ -13,6 +13,7 @@ from lessons.foundations.simulation.pool.dispatcher import Dispatcher
 from lessons.foundations.simulation.pool.job_state import JobRecord, OverflowPolicy
 from lessons.foundations.simulation.study.pool.scenarios import POOL_INVARIANTS
 from lessons.sim import NodeState, State
+from tests.effort import examples
 from tests.foundations.simulation.pool_model import Model
 
 NAMES = (
@@ -134,7 +135,7 @@ def state_of(pool: Dispatcher[Any]) -> State:
 
 @pytest.mark.extended
 @given(POOLS, st.lists(CALLS, max_size=40))
-@settings(max_examples=300, deadline=None)
+@settings(max_examples=examples(300), deadline=None)
 def test_the_dispatcher_agrees_with_the_model(
     pool: tuple[int, int, OverflowPolicy], calls: list[Call]
 ) -> None:
@@ -157,7 +158,7 @@ def test_the_dispatcher_agrees_with_the_model(
 
 
 @given(POOLS, st.lists(CALLS, max_size=40))
-@settings(max_examples=200, deadline=None)
+@settings(max_examples=examples(200), deadline=None)
 def test_invariants_hold_after_every_call(
     pool: tuple[int, int, OverflowPolicy], calls: list[Call]
 ) -> None:
@@ -169,7 +170,7 @@ def test_invariants_hold_after_every_call(
 
 
 @given(POOLS, st.lists(CALLS, max_size=40))
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 def test_every_job_terminates_exactly_once(
     pool: tuple[int, int, OverflowPolicy], calls: list[Call]
 ) -> None:
@@ -185,7 +186,7 @@ def test_every_job_terminates_exactly_once(
 
 
 @given(POOLS, st.lists(CALLS, max_size=40))
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 def test_no_job_starts_after_its_deadline(
     pool: tuple[int, int, OverflowPolicy], calls: list[Call]
 ) -> None:
@@ -196,7 +197,7 @@ def test_no_job_starts_after_its_deadline(
 
 @pytest.mark.extended
 @given(POOLS, st.lists(CALLS, min_size=5, max_size=40))
-@settings(max_examples=100, deadline=None)
+@settings(max_examples=examples(100), deadline=None)
 def test_littles_law_holds_whenever_the_pool_is_empty(
     pool: tuple[int, int, OverflowPolicy], calls: list[Call]
 ) -> None:

@@ -19,6 +19,7 @@ from lessons.partitioning.hash_ring import (
     Placement,
     Rendezvous,
 )
+from tests.effort import examples
 
 Make = Callable[[Sequence[str | Member]], Placement]
 
@@ -38,7 +39,7 @@ WEIGHTED = ("ring", "ketama", "rendezvous", "maglev", "bounded")
 
 #: The same examples in every run.
 SOME = settings(max_examples=30, derandomize=True, deadline=None, database=None)
-MANY = settings(SOME, max_examples=150)
+MANY = settings(SOME, max_examples=examples(150))
 
 NAMES = [f"n{number}" for number in range(12)]
 KEYS = [f"user:{number}" for number in range(2000)]

@@ -23,6 +23,7 @@ from lessons.replication.crdts.text.events import (
     distinct,
 )
 from lessons.replication.crdts.validation import Dot
+from tests.effort import examples
 from tests.replication.crdts.histories import STEPS, Group, Step
 
 
@@ -252,7 +253,7 @@ def test_replicas_that_accept_the_same_arbitrary_events_converge() -> None:
             assert shown.setdefault(here, state.value) == state.value, f"seed {seed}"
 
 
-@settings(max_examples=80, deadline=None, derandomize=True)
+@settings(max_examples=examples(80), deadline=None, derandomize=True)
 @given(steps=STEPS)
 def test_the_canonical_form_depends_only_on_the_events(steps: list[Step]) -> None:
     group = Group(EgWalkerText).play(steps).settle()
@@ -267,7 +268,7 @@ def test_the_canonical_form_depends_only_on_the_events(steps: list[Step]) -> Non
     assert canonical(strokes) == first
 
 
-@settings(max_examples=80, deadline=None, derandomize=True)
+@settings(max_examples=examples(80), deadline=None, derandomize=True)
 @given(steps=STEPS)
 def test_pack_and_unpack_round_trip(steps: list[Step]) -> None:
     group = Group(EgWalkerText).play(steps)

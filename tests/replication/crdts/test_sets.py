@@ -13,6 +13,7 @@ from lessons.replication.crdts.errors import BadState, ElementNotFound
 from lessons.replication.crdts.orset import ORSet, TaggedSet
 from lessons.replication.crdts.sets import GSet, LWWElementSet, TwoPhaseSet
 from lessons.replication.crdts.updates import perform
+from tests.effort import examples
 from tests.replication.crdts.histories import STEPS, Group, Step
 
 OBSERVED_REMOVE = pytest.mark.parametrize("kind", [TaggedSet, ORSet])
@@ -167,7 +168,7 @@ def test_a_tagged_set_keeps_tombstones_until_they_are_purged() -> None:
     assert ("alice", 3) in here.tags, "a tag is never used twice"
 
 
-@settings(max_examples=150, deadline=None, derandomize=True)
+@settings(max_examples=examples(150), deadline=None, derandomize=True)
 @given(steps=STEPS, purges=st.lists(st.integers(0, 2), max_size=6))
 def test_purging_stable_tombstones_never_changes_the_value(
     steps: list[Step], purges: list[int]
