@@ -285,6 +285,7 @@ def test_a_cycle_is_found() -> None:
     assert find_cycle({"a": {"b", "c"}, "b": {"c"}, "c": set()}) == []
 
 
+@pytest.mark.extended
 def test_the_core_is_imported_with_the_standard_library_alone() -> None:
     names = [module.name for module in LESSONS]
     names = [name for name in names if package(name) not in ("cli", "__main__")]

@@ -247,6 +247,7 @@ def test_normalising_is_idempotent() -> None:
     assert normalise(once) == once
 
 
+@pytest.mark.extended
 def test_running_a_notebook_twice_leaves_no_difference(tmp_path: Path) -> None:
     path = tmp_path / "a.ipynb"
     clock = code("import time\ntime.time_ns()", tags=["nbval-ignore-output"])

@@ -1,8 +1,7 @@
 """Every chapter with nodes withstands the standard faults.
 
-These tests run one seed of each fault: the restart of all nodes in the first tier, and
-the other faults and the regression seeds in the second. For more seeds, use
-``--fault-seeds=300``.
+These tests run one seed of each fault, and the regression seeds, in the second tier.
+For more seeds, use ``--fault-seeds=300``.
 """
 
 from __future__ import annotations
@@ -46,17 +45,16 @@ REGRESSIONS = [
 def cases() -> Iterator[Any]:
     for chapter, scenarios in SUITES.items():
         for fault, scenario in scenarios.items():
-            marks = () if fault == "restart_all" else pytest.mark.extended
-            yield pytest.param(scenario, 0, id=f"{chapter}-{fault}", marks=marks)
+            yield pytest.param(scenario, 0, id=f"{chapter}-{fault}")
     for chapter, fault, seed in REGRESSIONS:
         yield pytest.param(
             SUITES[chapter][fault],
             seed,
             id=f"{chapter}-{fault}-{seed}",
-            marks=pytest.mark.extended,
         )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("scenario", "seed"), list(cases()))
 def test_a_chapter_withstands_a_standard_fault(
     scenario: Sweep, seed: int, pytestconfig: pytest.Config

@@ -86,6 +86,7 @@ def test_the_shrunk_case_fails_the_same_way_and_is_no_larger(
     )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("bug", "most"),
     [

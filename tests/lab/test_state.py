@@ -52,6 +52,7 @@ STATES = st.builds(
 GOOD = LabState("a/b", 1, 1.0).to_json()
 
 
+@pytest.mark.extended
 @given(STATES)
 @PROPERTY_SETTINGS
 def test_a_state_round_trips_through_a_file(state: LabState) -> None:

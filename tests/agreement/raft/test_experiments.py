@@ -47,6 +47,7 @@ def test_every_command_is_applied_once_whichever_client_proposes_it(
     assert leader.last_applied == 101 and leader.machine.text == f"{100:020}"
 
 
+@pytest.mark.extended
 def test_elections_take_longer_without_randomised_timeouts() -> None:
     tight, wide = (
         median(leaderless_time(seed, (0.15, most)) for seed in range(15))

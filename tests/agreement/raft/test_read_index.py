@@ -328,6 +328,7 @@ def test_lease_reads_are_stale_beyond_the_drift_bound() -> None:
     )
 
 
+@pytest.mark.extended
 def test_a_larger_drift_bound_tolerates_the_same_clocks() -> None:
     careful = replace(STALE, lease=True, max_clock_drift=0.5)
     assert not any(

@@ -78,6 +78,7 @@ def test_the_printed_command_reproduces_the_run(name: str) -> None:
     assert again.trace.transcript() == small(name).trace.transcript()
 
 
+@pytest.mark.extended
 def test_a_minimal_run_is_unchanged_by_shrinking() -> None:
     again = shrink(small("VolatileVote").failure)
     assert again.failure.case == small("VolatileVote").failure.case

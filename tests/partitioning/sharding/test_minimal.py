@@ -75,9 +75,9 @@ def test_a_fenced_write_does_not_reappear_when_the_shard_moves_back() -> None:
     assert reads(sim) == ["milk", "milk"]
 
 
-@pytest.mark.parametrize("seeds", [25, pytest.param(150, marks=pytest.mark.extended)])
-def test_random_runs_are_linearizable(seeds: int) -> None:
-    result = sweep(
-        migration.busy_store, range(seeds), until=4.0, final_checks=Linearizable
-    )
+@pytest.mark.parametrize(
+    "seeds", [range(5), pytest.param(range(5, 150), marks=pytest.mark.extended)]
+)
+def test_random_runs_are_linearizable(seeds: range) -> None:
+    result = sweep(migration.busy_store, seeds, until=4.0, final_checks=Linearizable)
     assert not result.failures

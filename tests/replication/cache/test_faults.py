@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from lessons.net import Address, MessageRegistry, NodeConfig, NodeServer
 from lessons.node import Client
 from lessons.replication.cache import CacheClient, CacheGet, CachePut, CacheServer
@@ -30,6 +32,7 @@ def test_all_readers_are_answered_when_a_load_outlasts_its_lease():
     assert len(answered) == 15
 
 
+@pytest.mark.extended
 def test_server_survives_a_key_with_a_lone_surrogate():
     key = "caf\udce9"  # What os.fsdecode returns for a Latin-1 file name.
 
