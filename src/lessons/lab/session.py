@@ -174,7 +174,8 @@ class Session:
             state = replace(before, parameters={**before.parameters, name: value})
         if data.get("restart"):
             self._begin(self._from_start(state, None), 0)
-            self._say(f"A new run with {value}. Undo returns to the previous run.")
+            opening = self.run.line.current.text
+            self._say(f"A new run with {value}. {opening} Undo restores the last run.")
             self.run.waiting &= self.lab.waits
         else:
             was_waiting = self.run.waiting

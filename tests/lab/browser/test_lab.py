@@ -259,8 +259,18 @@ def test_refused_text_stays_in_its_field(visit: Visit) -> None:
     assert field.input_value() == ""
 
 
-def test_a_notice_does_not_cover_the_picture(visit: Visit) -> None:
-    reader = visit(find("replication/crdts"))
+def test_while_time_waits_the_bar_offers_to_play(visit: Visit) -> None:
+    reader = visit()
+    assert not reader.button("Pause").count()
+    reader.press("Stay paused", "a: actions", "Crash")
+    assert not is_running(reader)
+    reader.press("Play")
+    assert is_running(reader)
+
+
+@pytest.mark.parametrize("device", ["mouse", "touch"])
+def test_a_notice_does_not_cover_the_picture(visit: Visit, device: str) -> None:
+    reader = visit(find("replication/crdts"), device)
     reader.sees("Time starts when you act.")
     edge = "(it, side) => it.getBoundingClientRect()[side]"
     top = reader.lab.locator(".ll-notice").evaluate(edge, "top")

@@ -113,6 +113,7 @@ def test_every_type_opens_diverged_and_merges_once_the_reader_acts(data: str) ->
     session = Session(LAB)
     at_alice, at_bob = values(session, setting("data", data, restart=True), 5)
     assert at_alice != at_bob
+    assert f"A new run with {data}. Bob " in session.run.line.current.text
     assert values(session, do("play"), 2) == [at_bob, at_bob]
 
 

@@ -12,7 +12,7 @@ export class Bar {
     this.buttons = new ControlSet(lab, "ll-buttons", { button: ButtonControl });
     this.sliders = new ControlSet(lab, "ll-sliders", { slider: SliderControl });
     this.badge = button("", () => this.listInvariants());
-    this.pause = button("", () => lab.togglePause(), "quiet");
+    this.pause = button("", () => lab.setPlaying(lab.canPlay), "quiet");
     this.undo = button("Undo", () => lab.display.undo && lab.act({ do: "undo" }), "quiet");
     this.more = button("More", () => lab.more.toggle(), "quiet");
     this.code = button("Code", () => lab.act({ do: "code" }), "quiet");
@@ -39,7 +39,7 @@ export class Bar {
     const ofType = (wanted) => new Map(bar.filter(({ type }) => type === wanted).entries());
     this.buttons.update(ofType("button"));
     this.sliders.update(ofType("slider"));
-    setText(this.pause, this.lab.isPaused ? "Play" : "Pause");
+    setText(this.pause, this.lab.canPlay ? "Play" : "Pause");
     setAttribute(this.code, "aria-expanded", Boolean(code));
     setAttribute(this.undo, "aria-disabled", !undo);
     setAttribute(this.more, "aria-expanded", this.lab.more.isOpen);

@@ -131,8 +131,13 @@ export class Lab {
     else this.wake();
   }
 
-  togglePause() {
-    if (this.isPaused) this.play();
+  /** Whether time stands still, although no demonstration has stopped it. */
+  get canPlay() {
+    return this.isPaused || (this.isHeldBack && !this.display.showing);
+  }
+
+  setPlaying(isPlaying) {
+    if (isPlaying) this.play();
     else this.isPaused = true;
     this.animate();
     this.refresh();
@@ -303,7 +308,7 @@ export class Lab {
     if (!this.isLive && this.host.invitation) return [this.host.invitation, "Start", () => this.wake()];
     if (this.display.ended) return ["This run is over.", "Start again", () => this.act({ do: "again" })];
     if (this.isPaused) return ["Paused.", "Step", () => this.act({ do: "step" })];
-    if (this.isHeldBack && !this.display.showing) return ["Time starts when you act.", "Play", () => this.play()];
+    if (this.canPlay) return ["Time starts when you act.", "Stay paused", () => this.setPlaying(false)];
     return [];
   }
 }
