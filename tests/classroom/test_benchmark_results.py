@@ -7,10 +7,10 @@ import pytest
 from lessons.classroom import NotRecorded, recorded
 
 
-def test_a_recorded_table_says_what_was_measured_and_on_which_python() -> None:
+def test_a_recorded_table_says_what_was_measured() -> None:
     shown = recorded("kernel")
     assert "100 nodes" in shown.caption
-    assert "Python 3." in shown.caption
+    assert "Python 3." not in shown.caption
     assert shown.rows[0][0].startswith("lessons.sim")
 
 

@@ -12,7 +12,7 @@ import pytest
 
 from lessons.check import PropertyCheck, counterexample_for, variant
 from lessons.classroom import wrong_designs
-from lessons.classroom.differences import design_diff
+from lessons.classroom.differences import design_diff, line_diff
 from lessons.minimal import quorums as minimal
 from lessons.minimal.quorums import Replica
 from lessons.replication.quorums import QuorumNode
@@ -47,6 +47,14 @@ class ForgetfulReplica(Replica):
 
 def test_the_prefix_of_the_correct_module_is_no_difference() -> None:
     assert "request: Store" in design_diff(ForgetfulReplica, Replica)
+
+
+@pytest.mark.parametrize("wrapped", ["f(\n    a, b\n)", "f(\n    a,\n    b,\n)"])
+def test_wrapping_a_statement_is_no_difference(wrapped: str) -> None:
+    assert line_diff(f"{wrapped}\nold", "f(a, b)\nnew") == " f(a, b)\n-old\n+new"
+    assert "-" not in line_diff("f(a, b)", wrapped)
+    assert "+f(b, a)" in line_diff(wrapped, "f(b, a)")
+    assert "+    f(a, b)" in line_diff(wrapped, "    f(a, b)")
 
 
 def test_the_caption_mentions_only_the_signs_that_occur() -> None:

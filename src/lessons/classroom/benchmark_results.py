@@ -16,7 +16,7 @@ class NotRecorded(LessonsError, LookupError):
 def recorded(name: str) -> Table:
     """Return a benchmark's stored results as a table.
 
-    The caption gives the workload and the Python version.
+    The caption gives the workload. The benchmarks page says how it was recorded.
 
     Args:
         name: The name of a JSON file in ``benchmarks/results``, without its extension.
@@ -33,8 +33,6 @@ def recorded(name: str) -> Table:
             "benchmarks NAME to record one"
         )
     result = json.loads(path.read_text(encoding="utf8"))
-    caption = (
-        f"{result['title'][:1].upper()}{result['title'][1:]} (Python "
-        f"{result['python']}): {result['workload']}"
-    )
+    title = result["title"]
+    caption = f"{title[:1].upper()}{title[1:]}: {result['workload']}"
     return table(result["rows"], caption)

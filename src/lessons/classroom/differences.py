@@ -19,7 +19,9 @@ MISSING = object()
 
 def line_diff(before: str, after: str) -> str:
     """Return two listings as one, marking removed code with - and added code with +."""
-    old = before.splitlines()
+    layouts = {_unwrapped(statement): statement for statement in _statements(after)}
+    rewrapped = (layouts.get(_unwrapped(each), each) for each in _statements(before))
+    old = "\n".join(rewrapped).splitlines()
     new = after.splitlines()
     lines = []
     matcher = difflib.SequenceMatcher(None, old, new, autojunk=False)
@@ -32,6 +34,25 @@ def line_diff(before: str, after: str) -> str:
         else:
             lines += [" " + line for line in added]
     return "\n".join(line.rstrip() for line in lines)
+
+
+def _statements(source: str) -> Iterator[str]:
+    """Yield the lines of a listing, keeping together those that brackets continue."""
+    lines: list[str] = []
+    depth = 0
+    for line in source.splitlines():
+        lines.append(line)
+        depth += sum(map(line.count, "([{")) - sum(map(line.count, ")]}"))
+        if depth <= 0:
+            yield "\n".join(lines)
+            lines, depth = [], 0
+    yield from lines
+
+
+def _unwrapped(statement: str) -> str:
+    """Return a statement as it would be written on one line."""
+    joined = re.sub(r"(?<=[(\[{])\n *|,?\n *(?=[)\]}])", "", statement)
+    return re.sub(r"\n *", " ", joined)
 
 
 def design_diff(wrong: Any, correct: Any) -> str:
