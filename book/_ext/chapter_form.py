@@ -5,6 +5,7 @@
 - A quotation that begins with a bold title, such as an algorithm, is put in a box.
 - A ``%%minimal`` cell is shown as a listing with a caption.
 - A lab extends into the margin.
+- A short formula, or a number with its unit, stays on one line.
 - A link to the glossary is resolved, and carries the first sentence of the definition.
 """
 
@@ -26,6 +27,9 @@ FIRST_SECTION = "Why it exists"
 DEEPER = "Deeper:"
 EXERCISE = re.compile(r"Exercise \d+: ")
 GLOSSARY = "book/glossary"
+FORMULA = re.compile(r"\S*(?:\s[+=<>≤≥≈⊔\N{MINUS SIGN}\N{MULTIPLICATION SIGN}]\s\S*)+")
+QUANTITY = re.compile(r"\d\s(?:[mµn]?s|[kKMGT]i?B|km)\b")
+MAX_UNBROKEN = 20  # In characters. Longer formulas would widen tables on a phone.
 WORK = (
     '<details class="lesson-work">'
     "<summary>Task, starter code, hints and solution</summary>"
@@ -49,6 +53,22 @@ def shape(app: Sphinx, doctree: nodes.document) -> None:
             caption_listing(element)
         elif is_cell(element) and 'class="lesson-lab"' in element.astext():
             element["classes"].append("full-width")
+
+
+def join_formulas(app: Sphinx, doctree: nodes.document) -> None:
+    """Keep the short formulas and quantities in a document's prose on one line."""
+    for text in list(doctree.findall(nodes.Text)):
+        if isinstance(text.parent, nodes.paragraph | nodes.emphasis | nodes.strong):
+            joined = QUANTITY.sub(unbroken, FORMULA.sub(unbroken, text))
+            if joined != text:
+                text.parent.replace(text, nodes.Text(joined))
+
+
+def unbroken(match: re.Match[str]) -> str:
+    """Return the matched text, with non-breaking spaces if it is short."""
+    if len(match[0]) > MAX_UNBROKEN:
+        return match[0]
+    return re.sub(r"\s", "\N{NO-BREAK SPACE}", match[0])
 
 
 def mark_subtitle(chapter: nodes.Element) -> None:
@@ -168,6 +188,7 @@ def without_citations(definition: nodes.Node) -> str:
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.connect("doctree-read", shape, priority=900)
+    app.connect("doctree-read", join_formulas, priority=901)
     app.add_post_transform(GlossaryLinks)
     app.connect("doctree-resolved", explain)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

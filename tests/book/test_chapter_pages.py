@@ -148,6 +148,13 @@ def test_a_definition_has_no_citation_key(laptop: Page, address: str) -> None:
     assert (term.get_attribute("aria-description") or "").endswith("function call.")
 
 
+def test_a_short_formula_is_not_split_between_lines(site: Path) -> None:
+    html = (site / "notebooks/agreement/byzantine.html").read_text(encoding="utf8")
+    assert "3f\N{NO-BREAK SPACE}+\N{NO-BREAK SPACE}1" in html
+    listings = re.findall(r"<pre>.*?</pre>", html, re.S)
+    assert listings and "\N{NO-BREAK SPACE}" not in "".join(listings)
+
+
 def test_compared_runs_are_level(laptop: Page, address: str) -> None:
     open_chapter(laptop, address, Path("notebooks/operations/tracing.ipynb"))
     player = laptop.locator(".lesson-player").first

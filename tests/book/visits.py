@@ -64,6 +64,11 @@ PLAYERS = """() => [...document.querySelectorAll("figure .lp")]
     .map(it => [it.querySelector(".lp-title").textContent,
         it.querySelector(".lp-dock").getBoundingClientRect().bottom - it.getBoundingClientRect().top])"""  # noqa: E501
 
+# Returns the headings of each table of results that must be scrolled sideways.
+WIDE_TABLES = """() => [...document.querySelectorAll(".lesson-table")]
+    .filter(it => it.offsetWidth > it.parentElement.clientWidth + 1)
+    .map(it => it.rows[0].innerText)"""
+
 
 @dataclass(frozen=True)
 class Visit:
@@ -117,6 +122,7 @@ class Visitor:
             "figure[data-lesson]:not([data-lesson-state=playing])"
         ).count():
             faults.append(f"players that did not start: {still}")
+        faults += [f"table too wide: {row}" for row in page.evaluate(WIDE_TABLES)]
         faults += accessibility_violations(page, self._known_styles)
         if (width := phone_width(page)) > PHONE["width"]:
             faults.append(f"wider than a phone: {width} px")
