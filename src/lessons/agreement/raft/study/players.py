@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
 from functools import partial
 
 from lessons.agreement.raft.raft import Raft
@@ -25,6 +26,9 @@ from lessons.viz.draw import Scene
 
 FAILOVER_SEED = 29  # The first election after the crash is a split vote.
 
+#: A node, a field, a time and a text, as the arguments of :func:`mark`.
+Annotation = tuple[str, str, float, str]
+
 
 def mark(
     trace: Trace, node: str, field: str, since: float, text: str, run: int = 0
@@ -38,9 +42,7 @@ def mark(
     return [Mark(event.index, text, run) for event in found[:1]]
 
 
-def marks(
-    trace: Trace, *annotations: tuple[str, str, float, str], run: int = 0
-) -> list[Mark]:
+def marks(trace: Trace, *annotations: Annotation, run: int = 0) -> list[Mark]:
     """Return a mark for each tuple of a node, a field, a time and a text."""
     return [
         each for annotation in annotations for each in mark(trace, *annotation, run=run)
@@ -205,14 +207,15 @@ def election_restriction() -> Player:
         for name, design in designs.items()
     }
     correct, broken = runs.values()
+    missed = (
+        "alice",
+        "acknowledged",
+        0.2,
+        "x is committed on n1 and n2. n3 has missed it.",
+    )
     annotations = marks(
         correct,
-        (
-            "alice",
-            "acknowledged",
-            0.2,
-            "x is committed on n1 and n2. n3 has missed it.",
-        ),
+        missed,
         (
             "n2",
             "term",
@@ -222,6 +225,8 @@ def election_restriction() -> Player:
         ),
         ("n2", "role", 0.6, "n2 times out and wins, so x survives."),
     )
+    candidate = ("n3", "role", 0.4, "n1 has crashed, and n3 asks for votes.")
+    annotations += marks(broken, missed, candidate, run=1)
     return play(
         runs,
         **VIEW,
@@ -281,13 +286,25 @@ def figure_8() -> Player:
     )
 
 
-def versus(design: type[Raft], title: str, *, failure: str, remedy: str) -> Player:
+def versus(
+    design: type[Raft],
+    title: str,
+    *,
+    shared: Sequence[Annotation],
+    mistake: Annotation | None = None,
+    failure: str,
+    safeguard: Annotation,
+    remedy: str,
+) -> Player:
     """Play the counterexample of one of the full package's naive designs, and Raft.
 
     Args:
         design: The naive design.
         title: The player's title.
+        shared: The commentary on the steps that both runs take.
+        mistake: The naive design's wrong step, unless that ends its run.
         failure: The commentary at the end of the naive design's run.
+        safeguard: The step that Raft takes instead.
         remedy: The commentary at the end of Raft's run.
     """
     example = counterexample_for(design, COUNTEREXAMPLES)
@@ -296,7 +313,13 @@ def versus(design: type[Raft], title: str, *, failure: str, remedy: str) -> Play
     return play(
         {example.title: broken, "Raft": correct},
         **VIEW,
-        marks=ending(broken, failure) + ending(correct, remedy, 1),
+        marks=[
+            *marks(broken, *shared),
+            *(mark(broken, *mistake) if mistake else []),
+            *ending(broken, failure),
+            *marks(correct, *shared, safeguard, run=1),
+            *ending(correct, remedy, 1),
+        ],
         title=title,
         caption=f"In the first run, {example.explanation}",
     )
@@ -307,8 +330,40 @@ def concurrent_changes() -> Player:
     return versus(
         naive.ReconfiguresBeforeCommit,
         "Two concurrent membership changes",
-        failure="n1 leads term 3 without the entries that n2 and n3 have committed.",
-        remedy="n2 rejected Bob's change, because it had not committed its no-op.",
+        shared=[
+            (
+                "n1",
+                "commit_index",
+                0.1,
+                "n1 leads four servers, so a majority is three.",
+            ),
+            (
+                "n1",
+                "entries",
+                0.19,
+                "Alice asks n1 to remove n2. n1 is cut off, so only its own log "
+                "has the change.",
+            ),
+            ("n2", "role", 0.34, "n2 wins term 2 with the votes of n3 and n4."),
+        ],
+        mistake=(
+            "n2",
+            "commit_index",
+            0.38,
+            "Bob asks n2 to remove n1. n2 commits that with n3 alone: they are two "
+            "of the remaining three.",
+        ),
+        failure="n1 and n4 are also two of three, in n1's configuration. n1 wins "
+        "term 3 without the entries that n2 committed.",
+        safeguard=(
+            "n1",
+            "role",
+            0.38,
+            "Bob has asked n2 to remove n1. n2 has refused, because its no-op "
+            "is not committed.",
+        ),
+        remedy="n1 has won term 3 and committed Alice's change. No committed entry "
+        "is lost.",
     )
 
 
@@ -317,6 +372,28 @@ def stale_read() -> Player:
     return versus(
         naive.ReadsLocally,
         "A read from a deposed leader",
-        failure="Bob's write is committed, but n1 has answered Alice without it.",
-        remedy="n1 could not confirm that it still led, so Alice read x from n2.",
+        shared=[
+            ("n1", "commit_index", 0.1, "n1 is the leader of term 1."),
+            (
+                "n2",
+                "role",
+                0.39,
+                "n1 is cut off, and does not know that n2 has won term 2.",
+            ),
+            (
+                "bob",
+                "acknowledged",
+                0.4,
+                "n2 commits Bob's write of x. Next, Alice sends a read to n1.",
+            ),
+        ],
+        failure="n1 answers from its own state, so Alice misses Bob's write.",
+        safeguard=(
+            "n1",
+            "role",
+            0.5,
+            "n1 holds the read, because no majority confirms that it leads. When "
+            "the partition heals, it steps down.",
+        ),
+        remedy="Alice has retried, and has read x from n2.",
     )
