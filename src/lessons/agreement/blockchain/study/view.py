@@ -24,10 +24,12 @@ from lessons.viz.draw import (
     Content,
     Graph,
     Moment,
+    Responsive,
     Row,
     Scene,
     Server,
     Text,
+    Tone,
 )
 
 PAYEES = {wallet_of(name).first_address: name for name in ("alice", "bob", "eve")}
@@ -93,27 +95,39 @@ def block_tree(moment: Moment) -> Content:
         followed.add(key)
         key = blocks[key]["parent"]
     boxes = []
+    chips = []  # A phone stacks the blocks, so each gets only one line.
     for key, block in blocks.items():
-        content: list[Content] = []
-        for payee in block["payees"]:
-            lost = payee == "bob" and moment.violation and key not in followed
-            label = f"to {payee.title()}"
-            content.append(Chip(label, tone="failed" if lost else None))
+        lost = "bob" in block["payees"] and moment.violation and key not in followed
+        payments = [f"to {payee.title()}" for payee in block["payees"]]
         is_tip = key in trees["bob"] and trees["bob"][key]["tip"]
+        badge = "Bob's tip" if is_tip else ""
         title = f"{block['height']} ({block['miner']})" if block["height"] else "0"
+        tone: Tone = "new" if key in followed else None
+        secret = key not in public
         box = Box(
             title,
-            content,
+            [Chip(payment, tone="failed" if lost else None) for payment in payments],
             key=key,
-            tone="new" if key in followed else None,
-            dashed=key not in public,
-            badge="Bob's tip" if is_tip else "",
+            tone=tone,
+            dashed=secret,
+            badge=badge,
             width=92,
             height=74,
         )
         boxes.append(box)
+        line = ": ".join(filter(None, [title, ", ".join(payments) or badge]))
+        chips.append(
+            Chip(
+                line, key=key, tone="failed" if lost else tone, dashed=secret, width=140
+            )
+        )
+    if not blocks:
+        return None
     edges = [(b["parent"], key) for key, b in blocks.items() if b["parent"] in blocks]
-    return Graph(boxes, edges, layout="right", gap=20) if boxes else None
+    return Responsive(
+        wide=Graph(boxes, edges, layout="right", gap=20),
+        narrow=Graph(chips, edges, gap=20),
+    )
 
 
 def draw(moment: Moment) -> Content:
