@@ -21,7 +21,18 @@ from lessons.storage.storage_engine.study.key_axis import (
 )
 from lessons.trace import Changed, Fired, Invoked, Returned, Sent
 from lessons.viz import Style
-from lessons.viz.draw import Box, Chip, Column, Content, Group, Moment, Row, Text, Tone
+from lessons.viz.draw import (
+    Box,
+    Chip,
+    Column,
+    Content,
+    Group,
+    Moment,
+    Responsive,
+    Row,
+    Text,
+    Tone,
+)
 
 #: Keys and their values as text. None is a tombstone.
 Entries = Mapping[str, str | None]
@@ -99,19 +110,22 @@ def draw_transfer(moment: Moment) -> Content:
             stored.append(_record(number, f"{label}?", "pending"))
         elif number < alice.acked:
             stored.append(_record(number, f"{label}\nlost", "failed"))
-    erased = None if db.up else Text("erased by the power failure", tone="failed")
+    erased = None
+    if not db.up or moment.violation:
+        erased = Text("erased by the power failure", tone="failed")
     noun = "write" if alice.acked == 1 else "writes"
     acknowledged = Text(f"{alice.acked} {noun}\nacknowledged", tone="ok")
     processes = [
         Box("Alice", acknowledged, node="alice"),
         Box("Database", _balances(moment), node="db"),
     ]
-    bands = [
-        Group("Processes", Row(processes, gap=110, overflow="keep")),
-        Group("Page cache (in memory)", [Row(cached), erased], tone="pending"),
-        Group("Log file on the disk", Row(stored), tone="ok"),
-    ]
-    return Column(bands, gap=3)
+    running = Group("Processes", Row(processes, gap=110, overflow="keep"))
+    cache = Group("Page cache (in memory)", [Row(cached), erased], tone="pending")
+    disk = Group("Log file on the disk", Row(stored), tone="ok")
+    return Responsive(
+        wide=Row([running, Column([cache, disk], gap=3)], overflow="keep"),
+        narrow=Column([running, cache, disk], gap=3),
+    )
 
 
 def _record(number: int, label: str, tone: Tone) -> Chip:
