@@ -66,7 +66,7 @@ def draw(moment: Moment) -> Content:
     inbox: list[Content] = [Row(mails, gap=4) if mails else Text("empty", tone="muted")]
     if moment.violation:
         inbox.append(Chip("nothing about host b", tone="failed"))
-    if moment["b"].up:
+    if moment["b"].liveness != "down":
         logins = Chip("logins work", tone="ok")
     else:
         logins = Chip("crashed: logins fail", tone="failed")
