@@ -20,6 +20,8 @@ SLOW = (
     "capstone/user_service",  # It simulates over 30 servers under load.
     "operations/gateway",  # Each action runs up to 210 requests.
 )
+# These challenges compare two correct designs, of which the first promises less.
+TRADE_OFFS = {("operations/edge", 1)}
 
 
 def case(name: str, *arguments: int, if_slow: Any = pytest.mark.extended) -> Any:
@@ -97,7 +99,8 @@ def test_the_declared_solution_solves_a_challenge(name: str, number: int) -> Non
     assert not display["showing"]
     assert session.challenge
     if session.challenge.correct:
-        assert not all(session.run.invariants().values())
+        is_trade_off = (name, number) in TRADE_OFFS
+        assert all(session.run.invariants().values()) == is_trade_off
         play(session, do("compare"), 10)
         assert not session.challenge.goal(session.run.view)
     assert all(session.run.invariants().values())

@@ -110,10 +110,20 @@ class LinkBoard(Board):
                 )
 
     def invariants(self) -> dict[str, bool]:
-        return {
-            "NoAcknowledgedReadingLost: Promised at QoS 1 and 2.": self.copies >= 1,
-            "NoDuplicateDelivery: Promised at QoS 2, but not QoS 1.": self.copies <= 1,
-        }
+        """Check only the promises of the chosen QoS level."""
+        promises = {}
+        if self.qos != 0:
+            title = f"NoAcknowledgedReadingLost: QoS {self.qos} delivers at least once."
+            promises[title] = self.copies >= 1
+        if self.qos != 1:
+            title = f"NoDuplicateDelivery: QoS {self.qos} delivers at most once."
+            promises[title] = self.copies <= 1
+        return promises
+
+    def _tone(self) -> str:
+        if not all(self.invariants().values()):
+            return "failed"
+        return "ok" if self.copies == 1 else "pending"
 
     def controls(self) -> list[Button | Slider]:
         return [
@@ -169,8 +179,10 @@ class LinkBoard(Board):
                 )
                 y += pitch / 2
             y += pitch
-        tone = "ok" if self.copies == 1 else "failed"
+        tone = self._tone()
         result = f"Copies delivered: {self.copies}"
+        if tone == "pending":
+            result += f", which QoS {self.qos} allows"
         sketch.pill("result", stage.width / 2, stage.height - 16, result, tone)
         return Picture(
             sketch,
@@ -197,7 +209,7 @@ class LinkBoard(Board):
         side = -45 if packet.sender == "sensor" else 45
         tone = "pending"
         if packet.stored.startswith("delivered"):
-            tone = "ok" if packet.stored == "delivered 1" else "failed"
+            tone = "ok" if packet.stored == "delivered 1" else self._tone()
         sketch.put(start + side, y, card(packet.stored, 84, 26, tone))
         text = f"✗ {packet.kind}" if is_lost else packet.kind
         label = f"{'Restore' if is_lost else 'Lose'} packet {number}, {packet.kind}"
@@ -225,7 +237,7 @@ CHALLENGES = (
         situation="The sensor publishes one reading at QoS 1.",
         hint="Which loss hides from the sensor that the cloud has the reading?",
         explanation="The sensor cannot tell a lost PUBACK from a lost PUBLISH, so it "
-        "must send the reading again.",
+        "must send again. QoS 1 allows such duplicates.",
         goal=lambda board: board.copies > 1,
         near_misses=[
             (
@@ -241,8 +253,8 @@ CHALLENGES = (
         parameters={"design": "QoS 1"},
         setup=[],
         correct={"design": "QoS 2"},
-        comparison="At QoS 2, the cloud holds the reading under its identifier, so "
-        "the retransmission adds nothing.",
+        comparison="At QoS 2, the cloud recognises the identifier and keeps one copy. "
+        "The price is a second round trip.",
     ),
     Challenge(
         "Break the link while only the cloud holds the undelivered reading.",

@@ -3,13 +3,14 @@
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
-    "The cloud delivers reading 1, but its PUBACK is lost. The device reconnects. "
-    "How many times is the reading delivered in total?",
-    ["Once, because the cloud recognises the packet identifier.", "Twice."],
-    answer="B",
-    why="The device cannot tell a lost PUBACK from a lost PUBLISH, so it retransmits. "
-    "The cloud cannot reject the identifier: had its PUBACK arrived, the device would "
-    "be free to use the same identifier for a new reading.",
+    "Suppose that the cloud stores every packet identifier that a device has used. It "
+    "acknowledges a PUBLISH with a known identifier, but does not deliver it. Is every "
+    "reading now delivered exactly once?",
+    ["Yes.", "No, some are still delivered twice.", "No, some are never delivered."],
+    answer="C",
+    why="After a PUBACK, the device is free to use the same identifier for a new "
+    "reading, and after 65,535 readings it must reuse one. The cloud would take that "
+    "reading for a retransmission.",
 )
 
 PREDICTION_2 = Quiz(
