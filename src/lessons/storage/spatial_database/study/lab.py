@@ -20,14 +20,17 @@ from lessons.lab import (
 )
 from lessons.lab.charts import knob
 from lessons.storage.spatial_database import WORLD, BBox, SpatialQuery, SpatialTable
+from lessons.storage.spatial_database.sphere import circle_box
 from lessons.storage.spatial_database.study import naive
 from lessons.storage.spatial_database.study.experiments import cities, point
 from lessons.storage.spatial_database.study.invariants import nodes_of
 from lessons.storage.spatial_database.study.minimal_checks import MinimalIndex
+from lessons.storage.spatial_database.study.projections import FlatView, PolarView
 from lessons.storage.spatial_database.study.shapes import (
     Dot,
     Feature,
     Map,
+    Path,
     coastlines,
     earth_circle,
     rectangles,
@@ -131,16 +134,12 @@ class SpatialBoard(Board):
             detail = Rect(
                 world.right + 16, world.y, stage.width - width - 34, world.height
             )
-        x, y = self.centre
-        tall = self.km / 80  # Degrees, which leave a margin around the circle.
-        tall *= 1 + abs(y) / 90
-        wide = tall * detail.width / detail.height
-        extent = BBox(x - wide, y - tall, x + wide, y + tall)
-        sketch.put(world.cx, world.cy, self._map(WORLD, world.width, 5))
-        sketch.put(detail.cx, detail.cy, self._map(extent, detail.width, 9))
+        title, close_up = self.close_up(detail)
+        sketch.put(world.cx, world.cy, self._map(FlatView(WORLD), world.width, 5))
+        sketch.put(detail.cx, detail.cy, close_up)
         sketch.put(world.cx, world.cy, Space(world.width, world.height, key="world"))
         self._draw_tree(sketch)
-        east, north = _fractions(x, y)
+        east, north = _fractions(*self.centre)
         shape = On(
             knob(sideways=True),
             "Query",
@@ -151,7 +150,7 @@ class SpatialBoard(Board):
         sketch.put(
             world.x + east * world.width, world.y + (1 - north) * world.height, shape
         )
-        sketch.pill("zoom", detail.x + 40, detail.y + 14, "close-up", "muted")
+        sketch.pill("zoom", detail.x + 48, detail.y + 14, title, "muted")
         for column, (name, style) in enumerate(STYLES.items()):
             left = stage.width / 2 - 152 + 108 * column
             marker = Rect.centred(left, stage.height - 106, 9, 9)
@@ -170,29 +169,54 @@ class SpatialBoard(Board):
     def _is_visited(self, box: tuple[float, float, float, float]) -> bool:
         return any(map(BBox(*box).intersects, self.windows))
 
-    def _map(self, extent: BBox, width: float, dot: int) -> Map:
+    def close_up(self, area: Rect) -> tuple[str, Map]:
+        """Return a title and a map of the whole circle, which fills ``area``."""
+        x, y = self.centre
+        aspect = area.width / area.height
+        reach = circle_box((0, y), 1000 * self.km).east  # Degrees of longitude.
+        tall = self.km / 80  # Degrees, which leave a margin around the circle.
+        if reach > 60:  # The flat map stretches this circle too far for a close-up.
+            tall += 90 - abs(y)
+            extent = BBox(-tall * aspect, -tall, tall * aspect, tall)
+            view = PolarView(extent, 1 if y > 0 else -1)
+            title = "North Pole" if y > 0 else "South Pole"
+            return title, self._map(view, area.width, 7)
+        tall = max(tall * (1 + abs(y) / 90), 1.1 * reach / aspect)
+        wide = tall * aspect
+        middle = max(tall - 90, min(y, 90 - tall))  # The map ends at the poles.
+        extent = BBox(x - wide, middle - tall, x + wide, middle + tall)
+        return "close-up", self._map(FlatView(extent), area.width, 9)
+
+    def _map(self, view: FlatView | PolarView, width: float, dot: int) -> Map:
         leaves = [
             node.as_entry().box for node in nodes_of(self.index.tree) if not node.level
         ]
-        features: list[Feature] = [
+        read = [box for box in leaves if self._is_visited(box)]
+        features: list[Feature] = []
+        for path in (
             coastlines(),
             rectangles(self.windows, "area new"),
-            rectangles([extent]),
-            rectangles(
-                [box for box in leaves if self._is_visited(box)], "line pending dashed"
-            ),
-            earth_circle(self.centre, 1000 * self.km),
-        ]
+            rectangles(read, "line pending dashed"),
+        ):
+            chains = [each for chain in path.chains for each in view.outlines(chain)]
+            features.append(Path(chains, path.style))
+        circle = earth_circle(self.centre, 1000 * self.km)
+        if view.extent != WORLD:  # Only the world map cuts the circle.
+            ring = [view.place(at) for chain in circle.chains for at in chain]
+            circle = Path([ring], circle.style)
+        features += [rectangles([view.extent]), circle]
         styles = {id: STYLES[name] for name, ids in self.cities.items() for id in ids}
         for id, shape in self.table.shapes.items():
-            if extent.intersects(self.index.boxes[id]):
+            at = view.place(shape.parts)
+            if view.extent.covers(BBox(*at, *at)):
                 size = dot if id in styles else 3
-                features.append(Dot(shape.parts, styles.get(id, "solid muted"), size))
-        return Map(extent, features, width)
+                features.append(Dot(at, styles.get(id, "solid muted"), size))
+        return Map(view.extent, features, width)
 
     def _draw_tree(self, sketch: Sketch) -> None:
         nodes = nodes_of(self.index.tree)
-        title = f"R-tree: {len(nodes)} nodes, {self.visited} reads (solid)"
+        reads = "1 read" if self.visited == 1 else f"{self.visited} reads"
+        title = f"R-tree: {len(nodes)} nodes, {reads} (solid)"
         sketch.text("tree", sketch.width / 2, sketch.height - 82, title, "bold")
         places = {}
         for number, node in enumerate(reversed(nodes)):
