@@ -1,6 +1,7 @@
 """The lab gives the true reason for the result of an action."""
 
-from lessons.lab import Stage
+from lessons.lab import Session, Stage
+from lessons.lab.stage import PHONE
 from lessons.operations.delayed_tasks.study.lab import LAB
 from lessons.operations.delayed_tasks.study.lab_board import QueueBoard
 from lessons.operations.delayed_tasks.study.minimal_scenarios import UnfencedServer
@@ -51,3 +52,9 @@ def test_an_early_acknowledgement_and_a_stale_report_are_pointed_out() -> None:
     board.ask_stall("w1")
     board.ask_continue("w1", "fail")
     assert "stale token 1" in board.caption
+
+
+def test_the_queue_and_the_worker_both_show_their_token_on_a_phone() -> None:
+    shown = repr(Session(LAB, PHONE).display())
+    assert "'token #1'" in shown  # The worker's card.
+    assert "'#1'" in shown  # The queue's card, on which it needs a line of its own.

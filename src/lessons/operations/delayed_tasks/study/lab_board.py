@@ -254,8 +254,8 @@ class QueueBoard(SteppedBoard):
                 sketch.rect(f"{state} slot", slot, "frame dashed")
                 continue
             text = f"invoice-7\ntoken #{card.token}"
-            if pitch < 100:  # A phone has room for only one short word.
-                text = "task"
+            if pitch < 100:  # A phone has room for only one short word per line.
+                text = f"task\ntoken\n#{card.token}"
             shape = tile(text, pitch - 4, 52, TONES.get(state, ""), GRIP)
             drops = tuple((name, ask("claim", name)) for name in WORKERS)
             buttons = tuple(Button(f"Claim as {name}", claim) for name, claim in drops)
