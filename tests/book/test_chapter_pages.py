@@ -6,7 +6,6 @@ import ast
 import json
 import re
 from collections.abc import Iterator
-from itertools import islice
 from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
@@ -113,9 +112,14 @@ def test_output_that_reveals_the_answer_to_a_prediction_is_folded(path: Path) ->
 
 
 @pytest.mark.parametrize("path", CHAPTERS)
-def test_the_first_player_has_marks(path: Path) -> None:
-    for first in islice(players(path), 1):
-        assert any(run["marks"] for run in first["runs"]), first["title"]
+def test_every_player_has_captions_to_step_through(path: Path) -> None:
+    for player in players(path):
+        stops = [
+            len({mark["event"] for mark in run["marks"]}) for run in player["runs"]
+        ]
+        if "pair" in player:  # Runs that play side by side share one story.
+            stops = [sum(stops)]
+        assert min(stops) >= 2, player["title"]
 
 
 @pytest.fixture
@@ -205,6 +209,25 @@ def test_a_question_with_options_is_answered_by_choosing(
     quiz.get_by_role("button", name="Answer").click()
     assert "Right" in quiz.locator("[role=status]").inner_text()
     assert quiz.locator("details").is_visible()
+
+
+@pytest.mark.parametrize("way", ["answer", "skip", "print"])
+def test_the_result_under_a_prediction_waits_for_the_reader(
+    laptop: Page, address: str, way: str
+) -> None:
+    open_chapter(laptop, address, Path("notebooks/partitioning/peer_to_peer.ipynb"))
+    section = laptop.locator('section[id^="predict"]:has(.lesson-table)').first
+    result = section.locator(".lesson-table").first
+    assert result.count() and result.is_hidden()
+    if way == "answer":
+        section.locator("label").first.click()
+        section.get_by_role("button", name="Answer", exact=True).click()
+    elif way == "skip":
+        section.get_by_role("button", name="Show the result").press("Enter")
+    else:
+        laptop.emulate_media(media="print")
+    assert result.is_visible()
+    assert section.locator(".lesson-cover").is_hidden()
 
 
 def test_opening_a_search_result_scrolls_to_the_match(

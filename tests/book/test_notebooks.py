@@ -3,8 +3,6 @@
 from __future__ import annotations
 
 import copy
-import json
-import re
 from pathlib import Path
 from typing import Any
 
@@ -287,28 +285,3 @@ def test_a_notebook_that_fails_is_left_as_it_was(tmp_path: Path) -> None:
 def test_every_stored_exercise_is_still_to_be_attempted() -> None:
     for path in all_notebooks():
         assert "sample checks pass" not in path.read_text("utf8"), path.stem
-
-
-# The generated runs under "Break it" are not figures, so they do not match.
-PLAYER_DATA = re.compile(
-    r'<figure class="lesson-player".*?<script type="application/json">(.*?)</script>',
-    re.DOTALL,
-)
-
-
-@pytest.mark.parametrize("path", all_notebooks(), ids=lambda path: path.stem)
-def test_every_stored_player_has_captions_to_step_through(path: Path) -> None:
-    html = "".join(
-        "".join(output.get("data", {}).get("text/html", ""))
-        for cell in read(path)["cells"]
-        for output in cell.get("outputs", [])
-    )
-    players = [json.loads(data) for data in PLAYER_DATA.findall(html)]
-    assert len(players) == html.count('class="lesson-player"')
-    for player in players:
-        stops = [
-            len({mark["event"] for mark in run["marks"]}) for run in player["runs"]
-        ]
-        if "pair" in player:  # Runs that play side by side share one story.
-            stops = [sum(stops)]
-        assert min(stops) >= 2, player["title"]

@@ -89,7 +89,7 @@ class WrongDesigns:
 def _legend(design: Counterexample, changes: str) -> str:
     """Explain the signs that occur in a design's difference."""
     wrong = f"the wrong design, {design.naive.__name__}"
-    correct = f"the correct one, {design.correct.__name__}"
+    correct = "the correct one"  # The page may never show its exact class.
     signs = {line[:1] for line in changes.splitlines()}
     if "+" not in signs:
         return f"− code that {wrong}, adds to {correct}"

@@ -32,12 +32,41 @@
       verdict.className = `lesson-quiz-verdict ${right ? "held" : "broken"}`;
       answer.hidden = false;
       answer.open = true;
+      quiz.dispatchEvent(new Event("answered", { bubbles: true }));
     });
     answer.hidden = true;
     options.replaceWith(form);
   }
 
-  const askAll = () => document.querySelectorAll(".lesson-quiz[data-answer]").forEach(ask);
+  /** Withhold a stored figure or table that would answer the prediction just above it. */
+  function coverResult(quiz) {
+    const question = quiz.closest('section[id^="predict"] > .cell');
+    let next = question?.nextElementSibling;
+    if (next?.matches("p")) next = next.nextElementSibling;
+    const result = next?.matches(".cell") && next.querySelector(".cell_output");
+    if (!result || result.querySelector(".lesson-player, .lesson-quiz")) return;
+    const cover = html("button", { type: "button", class: "lesson-cover" }, "Show the result without answering");
+    const show = () => {
+      result.classList.remove("lesson-covered");
+      cover.remove();
+    };
+    cover.addEventListener("click", () => {
+      show();
+      result.tabIndex = -1;
+      result.focus({ preventScroll: true });
+    });
+    question.addEventListener("answered", show);
+    result.classList.add("lesson-covered");
+    result.append(cover);
+  }
+
+  function askAll() {
+    for (const quiz of document.querySelectorAll(".lesson-quiz[data-answer]")) {
+      ask(quiz);
+      coverResult(quiz);
+    }
+  }
+
   globalThis.LessonQuiz = { ask };
   if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", askAll);
   else askAll();
