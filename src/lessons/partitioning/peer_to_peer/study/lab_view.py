@@ -28,8 +28,8 @@ class SearchPicture:
         self.narrow = stage.narrow
         self.sketch = Sketch(stage.width, stage.height)
         self.pitch = (stage.height - TOP - 22) / SLOTS
-        self.leaves = 36 if stage.narrow else stage.width * 0.26
-        self.peers = self.leaves + (136 if stage.narrow else 190)
+        self.leaves = 24 if stage.narrow else stage.width * 0.26
+        self.peers = self.leaves + (166 if stage.narrow else 230)
         self.bulge = 24 if stage.narrow else 80
 
     def draw(self) -> Sketch:
@@ -124,6 +124,33 @@ class SearchPicture:
         )
         self.sketch.phrases.append(text)
 
+    def _eve(self) -> None:
+        """Draw Eve's peers beside the key, and the requests that they receive."""
+        sketch = self.sketch
+        x = self.leaves + (108 if self.narrow else 150)
+        y = self._y(self.plan.slot)
+        title, width = ("Eve", 32) if self.narrow else (f"Eve ×{self.plan.sybils}", 56)
+        sketch.put(x, y, card(title, width, 22, "failed"))
+        asked = enumerate(self.search.replies, start=1)
+        numbers = [str(number) for number, name in asked if name not in NAMES]
+        if not numbers:
+            return
+        left = self.peers - 39
+        start = self._y(slot_of(self.plan.searcher))
+        side = -1 if start < y else 1
+        elbow = "M0 0"
+        if start == y:  # There is no room between the two, so go round.
+            side = 1 if self.plan.slot < SLOTS / 2 else -1
+            elbow = f"M0 0l-4 {26 * side}"
+        elbow += f"H{round(x - left)}V{round(y + 19 * side - start)}"
+        sketch.path("hop eve", elbow, "line failed", (left, start))
+        arrow(sketch, "tip eve", (x, y + 19 * side), (x, y + 11 * side), "failed")
+        listed = ", ".join(numbers)
+        text = f"requests {listed}" if len(numbers) > 1 else f"request {listed}"
+        label = listed if self.narrow else text
+        sketch.text("asks eve", x - 6, y + 24 * side, label, "end bold failed")
+        sketch.phrases.append(f"Eve gets {text}")
+
     def _hops(self) -> None:
         sketch = self.sketch
         x = self.peers + 40
@@ -153,9 +180,7 @@ class SearchPicture:
             )
         footer, tone = "Each number after a name is its distance to the key.", "muted"
         if self.plan.sybils:
-            label = f"Eve ×{self.plan.sybils}"
-            right = min(x + 270, sketch.width - 32)
-            sketch.pill("eve", right, self._y(self.plan.slot), label, "failed")
+            self._eve()
             taken = sum(name not in NAMES for name in self.search.original)
             footer, tone = (
                 f"Eve's peers beside the key took {taken} of 2 replicas.",
