@@ -30,7 +30,8 @@ class PinnedClient(NoToken):
 
     async def get(self, key: str, replica: str) -> int | str:
         """Read from follower 2."""
-        return await super().get(key, "f2")
+        result: Result = await self.call("f2", Get(key, 0), self.timeout)
+        return result.value
 
 
 class WriteOnlyToken(SessionClient):

@@ -94,6 +94,15 @@ def draw_comment(moment: Moment) -> Content:
     return [Column([Box("Alice", node="alice"), logs, bob], gap=36), arrows]
 
 
+def stale_read(moment: Moment) -> Operation | None:
+    """Return the read that has just violated a session guarantee, if there is one."""
+    violation = moment.violation
+    if violation and violation.invariant in ("MonotonicReads", "ReadYourWrites"):
+        reads = [op for op in moment.operations if op.name == "get"]
+        return max(reads, key=lambda read: read.returned or 0)
+    return None
+
+
 def client_box(moment: Moment, client: str) -> Box:
     """Draw a client's last operations, numbered in the order of all invocations."""
     lines = []
@@ -102,9 +111,10 @@ def client_box(moment: Moment, client: str) -> Box:
             text = f"{number}. {describe(operation)}"
             if operation.returned is not None and operation.outcome != "ok":
                 text += "\ntimed out"
-            lines.append(
-                Chip(text, tone=None if operation.outcome == "ok" else "pending")
-            )
+            tone: Tone = None if operation.outcome == "ok" else "pending"
+            if operation == stale_read(moment):
+                tone = "failed"
+            lines.append(Chip(text, tone=tone))
     token = moment[client].fields.get("token", 0)
     content = [*lines[-SHOWN:], Text(f"token {token}", tone="muted")]
     return Box(client.title(), Column(content, gap=4), node=client)
@@ -114,10 +124,21 @@ def replica_box(moment: Moment, node: str) -> Box:
     """Draw the end of a replica's log, and how far it is behind its leader."""
     log = log_of(moment, node)
     leader = moment[node].fields.get("leader", node)
-    behind = len(log_of(moment, leader)) - len(log)
-    entries: list[Content] = [Chip(f"{e.key}={e.value}") for e in log[-SHOWN:]]
-    if len(log) > SHOWN:
-        entries.insert(0, Text("…", tone="muted"))
+    leader_log = log_of(moment, leader)
+    behind = len(leader_log) - len(log)
+    violated = moment.violation.invariant if moment.violation else None
+    entries: list[Content] = []
+    for index, entry in enumerate(log):
+        differs = index >= len(leader_log) or entry != leader_log[index]
+        tone: Tone = "failed" if differs and violated == "LogPrefix" else None
+        entries.append(Chip(f"{entry.key}={entry.value}", tone=tone))
+    if violated == "Convergence":
+        entries += [
+            Chip(f"lacks {entry.key}={entry.value}", tone="failed", dashed=True)
+            for entry in leader_log[len(log) :]
+        ]
+    if len(entries) > SHOWN:
+        entries = [Text("…", tone="muted"), *entries[-SHOWN:]]
     content = Column(entries or [Text("empty", tone="muted")], gap=4)
     if behind > 0:
         return Box(title(node), content, node=node, badge=f"{behind} behind")
