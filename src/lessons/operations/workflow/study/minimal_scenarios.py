@@ -95,27 +95,37 @@ class ShopWorker(minimal.Worker):
         self.disk.sync()
         self.deploy(request.steps)
 
-    def next_command(self, history: History) -> Event:
+    async def execute(self, task: minimal.Task) -> Event:
         try:
-            command = super().next_command(history)
+            event = await super().execute(task)
         except minimal.NondeterminismError:
             self.blocked = True
             raise
-        self.cursor = len(history) // 2
-        return command
+        if event.kind != "result":
+            self.cursor = self.line_reached(task.history)
+        return event
+
+    def line_reached(self, history: History) -> int:
+        """Return the line at which a workflow task has stopped, counting from 0."""
+        return len(history) // 2
 
 
-class NoReplay(ShopWorker):
+class WatchedFromTop(ShopWorker):
+    """Shows the line of a worker that advances by one line in each workflow task."""
+
+    def line_reached(self, history: History) -> int:
+        return 0 if self.cursor is None else self.cursor + 1
+
+
+class NoReplay(WatchedFromTop):
     """Keeps one workflow in memory, and starts it from the top after a crash."""
 
     coroutine: Coroutine[Any, Any, Any] | None = None
 
     def next_command(self, history: History) -> Event:
-        if self.coroutine is None or self.cursor is None:
+        if self.coroutine is None:  # This is also the case after a crash.
             self.coroutine = self.programs["order"](minimal.Flow(), None)
-            self.cursor = 0
             return minimal.resume(self.coroutine, None)
-        self.cursor += 1
         return minimal.resume(self.coroutine, history[-1].value)
 
 
@@ -123,13 +133,13 @@ class UncheckedReplay(ShopWorker):
     """Supplies recorded results by position, without comparing the commands."""
 
     def next_command(self, history: History) -> Event:
-        self.cursor = len(history) // 2
         with closing(self.programs["order"](minimal.Flow(), None)) as coroutine:
-            command = minimal.resume(coroutine, None)
+            issued = minimal.resume(coroutine, None)
             for result in history[2::2]:
-                if command.kind != "complete":
-                    command = minimal.resume(coroutine, result.value)
-        return command
+                # Here, replay calls check_command(recorded, issued).
+                if issued.kind != "complete":
+                    issued = minimal.resume(coroutine, result.value)
+        return issued
 
 
 class NoLengthCheck(Service):
