@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterable, Mapping, Sequence
+from math import ceil
 from typing import Any
 
 from lessons.dataflow.compute import JobTracker, TaskGraph, list_schedule
@@ -38,6 +39,7 @@ from lessons.viz.draw import (
     Text,
     Timeline,
 )
+from lessons.viz.draw.metrics import text_width
 from lessons.viz.draw.tones import Tone
 
 MAP, REDUCE, BACKUP = 5, 1, 4  # Tones.
@@ -176,7 +178,7 @@ def gantt(
                 continue
             room = (end - start) / until * (width - 40)
             text = f"{name} ✗" if abandoned else name
-            if room < 8 * len(text) + 8:
+            if room < text_width(text) + 6:
                 text = "✗" if abandoned and room > 20 else ""
             colour = "failed" if abandoned else tone
             spans.append(Span(start, end, text, tone=colour, cue=False))
@@ -225,9 +227,9 @@ def draw_opening(moment: Moment) -> Content:
 
 
 def draw_attempts(moment: Moment) -> Content:
-    """Draw the attempts so far, on an axis that grows in steps of five seconds."""
+    """Draw the attempts so far, on an axis that grows in steps of two seconds."""
     bars = moment["master"].bars
-    return gantt(bars, 5 * (end_of(bars) // 5 + 1))
+    return gantt(bars, 2 * max(1, ceil(end_of(bars) / 2)))
 
 
 def draw_job(moment: Moment) -> Content:
@@ -239,7 +241,7 @@ def draw_job(moment: Moment) -> Content:
         tone: Tone = MAP if worker.up or worker.liveness == "paused" else "failed"
         outputs = [
             Chip(task, tone=tone, struck=tone == "failed", cue=False)
-            for task in worker.stored
+            for task in sorted(worker.stored, key=lambda name: (len(name), name))
         ]
         title = "lost map output" if tone == "failed" else "map output"
         content = [Text(title, tone="muted"), Row(outputs or Chip("none"), gap=4)]
