@@ -101,6 +101,7 @@ class NoBudget(Gateway):
     """Retries without a budget."""
 
     def start(self) -> None:
+        super().start()
         self.budgets = {service: UnlimitedBudget() for service in self.pools}
 
 
