@@ -16,7 +16,7 @@ from tools.notebooks.links import expand
 from tools.notebooks.listings import minimal_of, refresh, selector_of
 from tools.notebooks.normal import normalise
 
-TIMEOUT = 120  # Seconds that one cell may take.
+TIMEOUT = 300  # Seconds that one cell may take.
 
 
 def run_all(paths: Sequence[Path], workers: int = 2) -> int:
