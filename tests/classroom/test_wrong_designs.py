@@ -45,6 +45,23 @@ class ForgetfulReplica(Replica):
         self.start()
 
 
+class DeafReplica(Replica):
+    def on_store(self, sender: str, request: minimal.Store) -> None:
+        del request
+
+
+class DeafAndForgetfulReplica(ForgetfulReplica, DeafReplica):
+    pass
+
+
+def test_a_wrong_method_that_super_calls_is_compared_too() -> None:
+    lines = design_diff(DeafAndForgetfulReplica, Replica).splitlines()
+    assert {"-    self.start()", "-    del request"} <= set(lines)
+    assert " # Here, super() is DeafReplica:" in lines
+    assert any(line.startswith("+") for line in lines)
+    assert "super() is" not in design_diff(ForgetfulReplica, Replica)
+
+
 def test_the_prefix_of_the_correct_module_is_no_difference() -> None:
     assert "request: Store" in design_diff(ForgetfulReplica, Replica)
 

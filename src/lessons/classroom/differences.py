@@ -79,11 +79,28 @@ def _changes(wrong: Any, correct: Any, seen: set[Any]) -> Iterator[str]:
         if inspect.isclass(ours) and inspect.isclass(theirs):
             yield from _changes(ours, theirs, seen)
         elif f"super().{name}(" in before and issubclass(wrong, correct):
-            yield line_diff(before, "")  # It adds to the correct method.
+            yield from _overrides(name, wrong, correct)
         elif before != after:
             yield line_diff(before, after)
         for helper in _helpers(before, wrong, correct):
             yield from _changes(helper, getattr(helper, "__base__", MISSING), seen)
+
+
+def _overrides(name: str, wrong: type, correct: type) -> Iterator[str]:
+    """Follow ``super()`` calls until they reach or replace the correct method."""
+    owners = [kind for kind in wrong.__mro__ if name in vars(kind)]
+    for depth, owner in enumerate(owners):
+        if owner in correct.__mro__:
+            return
+        if owner.__name__.startswith("Watched"):
+            continue
+        heading = f" # Here, super() is {owner.__name__}:\n" if depth else ""
+        source = _source(name, vars(owner)[name])
+        if f"super().{name}(" not in source:
+            replaced = _source(name, inspect.getattr_static(correct, name, MISSING))
+            yield heading + line_diff(source, replaced)
+            return
+        yield heading + line_diff(source, "")
 
 
 def _member_names(wrong: type, correct: type) -> list[str]:
