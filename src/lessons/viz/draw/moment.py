@@ -139,6 +139,10 @@ class Moment:
         """The violation of an invariant, once it has happened."""
         return self._violation
 
+    def violates(self, *invariants: str) -> bool:
+        """Return whether one of the invariants with these names has been violated."""
+        return self._violation is not None and self._violation.invariant in invariants
+
     @property
     def cuts(self) -> frozenset[tuple[str, str]]:
         """The (sender, receiver) pairs whose link is cut."""
