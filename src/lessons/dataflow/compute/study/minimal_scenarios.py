@@ -199,7 +199,7 @@ def lost_output(design: type[Master] = Master) -> Simulation:
 
 def two_finishers(design: type[Master] = Master) -> Simulation:
     """A reduce task on the slow w2 gets a backup, and both attempts finish."""
-    return job(design, (1, 4), maps=1, speculation=True)
+    return job(design, (1, 2.5), maps=1, speculation=True)
 
 
 def random_faults(seed: int, design: type[Master] = Master) -> Simulation:

@@ -229,7 +229,29 @@ def draw_opening(moment: Moment) -> Content:
 def draw_attempts(moment: Moment) -> Content:
     """Draw the attempts so far, on an axis that grows in steps of two seconds."""
     bars = moment["master"].bars
-    return gantt(bars, 2 * max(1, ceil(end_of(bars) / 2)))
+    now = end_of(bars)
+    idle: Lanes = {}
+    if moment.violates("NearOptimalMakespan"):
+        ends = {worker: end for worker, _, end, *_ in sorted(map_bars(bars))}
+        idle = {
+            worker: [Span(end, now, f"idle for {now - end:.0f} s", tone="failed")]
+            for worker, end in ends.items()
+            if now - end >= 1
+        }
+    return gantt(bars, 2 * max(1, ceil(now / 2)), idle)
+
+
+def reducer_status(moment: Moment, task: str) -> Chip:
+    """Draw whether a reduce task has added its result to the output, and how often."""
+    attempts = [str(id) for name, id, _ in moment["master"].commits if name == task]
+    if len(attempts) > 1:
+        return Chip(
+            f"duplicate output:\nattempts {' and '.join(attempts)}", tone="failed"
+        )
+    if attempts:
+        return Chip("finished", tone="ok")
+    is_stuck = moment.violates("AllJobsFinish")
+    return Chip("unfinished", tone="failed" if is_stuck else "pending")
 
 
 def draw_job(moment: Moment) -> Content:
@@ -248,12 +270,7 @@ def draw_job(moment: Moment) -> Content:
         boxes.append(Box(worker.name, content, node=worker.name))
     finished = {task for task in master.accepted if task.startswith("r")}
     names = sorted({*finished, *master.remaining})
-    reducers = [
-        Box(name, Chip("finished", tone="ok"), key=name)
-        if name in finished
-        else Box(name, Chip("unfinished", tone="pending"), key=name)
-        for name in names
-    ]
+    reducers = [Box(name, reducer_status(moment, name), key=name) for name in names]
     shuffle = [
         Arrow(worker.name, name, tone="muted")
         for worker in workers
