@@ -60,7 +60,10 @@ def QueuesAreBounded(state: State) -> str | None:
     for node in state.watching("levels"):
         for edge, level, capacity in node.levels:
             if level > capacity:
-                return f"{node.name}, {edge}: {level} events exceed capacity {capacity}"
+                return (
+                    f"{node.name}'s buffer ({edge}) holds {level} events, "
+                    f"but has room for {capacity}"
+                )
     return None
 
 
@@ -110,7 +113,7 @@ def AcceptedEventsAreDelivered(sim: Simulation) -> str | None:
         for order in customer.accepted
     }
     missing = sorted(accepted - set(sim.state["archive"].has))
-    return f"order {missing[0]} was accepted but never archived" if missing else None
+    return f"event {missing[0]} was accepted but never archived" if missing else None
 
 
 def SinksAreIsolated(sim: Simulation) -> str | None:

@@ -118,16 +118,21 @@ def slots(events: tuple[int, ...], capacity: int) -> Row:
 
 def draw_pipeline(moment: Moment) -> Content:
     """Draw the three stages of the minimal pipeline."""
+    is_stuck = moment.violates("AcceptedEventsAreDelivered")
     boxes = []
     for node in moment.servers:
         ((_, _, capacity),) = node.levels
         content: list[Content] = [slots(node.queued, capacity)]
         if node.name == "archive":
-            content.append(Chip(f"stored {len(node.has)}", tone="ok"))
+            content.append(Chip(f"total stored: {len(node.has)}", tone="ok"))
+            if is_stuck:
+                missing = sorted(set(moment["source"].accepted) - set(node.has))
+                events = ", ".join(map(str, missing))
+                content.append(Chip(f"never arrived:\n{events}", tone="failed"))
         elif node.credit > 0:
             content.append(Chip(f"credit {node.credit}"))
         else:
-            content.append(Chip("no credit", tone="pending"))
+            content.append(Chip("no credit", tone="failed" if is_stuck else "pending"))
         if node.name == "source":
             tone: Tone = "failed" if node.rejected else "muted"
             content.append(Text(f"rejected {node.rejected}", tone=tone))
