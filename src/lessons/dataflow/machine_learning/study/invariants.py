@@ -34,9 +34,12 @@ class MatchesSingleMachine(NodeInvariant):
                 node.state.weights, reference(node.plan)[node.step].weights, strict=True
             ):
                 if not isclose(actual, right, rel_tol=1e-9, abs_tol=1e-9):
+                    # Round as the pictures do, unless that could hide the difference.
+                    digits = 2 if abs(actual - right) > 0.01 else 9
                     return (
-                        f"after step {node.step} {node.name} has weight {actual:.6g}, "
-                        f"but a single machine has {right:.6g}"
+                        f"after step {node.step}, {node.name} has weight "
+                        f"{actual:.{digits}f}, "
+                        f"but a single machine has {right:.{digits}f}"
                     )
         return None
 

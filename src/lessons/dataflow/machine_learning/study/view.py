@@ -161,10 +161,21 @@ def ring_worker(moment: Moment, rank: int) -> Box:
         for name, count in zip("ABC", counts, strict=True)
     ]
     expected = single_machine(MINI_BATCHES)[node.step]
-    wrong = equation(expected) != equation(node.saved)
-    line = Text(equation(node.saved), tone="failed" if wrong else None)
+    line: Content = Text(equation(node.saved))
+    is_wrong = equation(expected) != equation(node.saved)
+    if is_wrong:
+        line = [
+            Text(equation(node.saved), tone="failed"),
+            Text("should be", tone="failed", bold=True),
+            Text(equation(expected)),
+        ]
+    elif moment.violates("AllStepsTaken"):
+        line = [line, Chip("waits for ever", tone="failed")]
     return Box(
-        f"{node.name}: step {node.step}", [Column(chips, gap=3), line], node=node.name
+        f"{node.name}: step {node.step}",
+        [Column(chips, gap=3), line],
+        node=node.name,
+        tone="failed" if is_wrong else None,
     )
 
 
