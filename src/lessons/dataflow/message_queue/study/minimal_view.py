@@ -68,6 +68,25 @@ def record_row(records: Sequence[tuple[str, int]], high_watermark: int) -> Conte
     return Column(lines, gap=4) if chips else Text("empty log", tone="muted")
 
 
+def log_errors(moment: Moment, leader: str) -> list[Chip]:
+    """Draw the records that a leader has appended twice, or has lost."""
+    log = moment[leader].log
+    origins = [(record.producer, record.sequence) for record in log]
+    errors = [
+        f"{offset}: {log[offset].value} is a duplicate"
+        for offset, origin in enumerate(origins)
+        if origin in origins[:offset]
+    ]
+    succeeded = [each for each in moment.operations if each.outcome == "ok"]
+    acknowledged = [value for each in succeeded for value in each.args]
+    for node in moment.servers:
+        for offset, record in enumerate(node.fields.get("log", ())):
+            is_promised = offset < node.high_watermark or record.value in acknowledged
+            if is_promised and (record.producer, record.sequence) not in origins:
+                errors.append(f"{offset}: {record.value} is missing")
+    return [Chip(error, tone="failed") for error in dict.fromkeys(errors)]
+
+
 def draw_broker(moment: Moment, name: str) -> Box:
     """Draw a broker with its log and high watermark."""
     node = moment[name]
@@ -76,9 +95,10 @@ def draw_broker(moment: Moment, name: str) -> Box:
         f"high watermark {node.high_watermark}, log end {len(records)}", tone="muted"
     )
     is_wrong = moment.violation is not None and node.leading and node.up
+    errors = log_errors(moment, name) if is_wrong else []
     return Box(
-        f"Broker {name[1:]}",
-        [record_row(records, node.high_watermark), summary],
+        f"Broker {name[1:]} ({name})",
+        [record_row(records, node.high_watermark), errors, summary],
         node=name,
         badge="leader" if node.leading and node.up else "",
         tone="failed" if is_wrong else None,
