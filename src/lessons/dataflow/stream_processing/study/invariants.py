@@ -34,17 +34,17 @@ def within(tally: Tally, window: Window) -> Tally:
     return Counter({item: n for item, n in tally.items() if item[0] == window})
 
 
-def mismatch(actual: Tally, expected: Tally) -> str | None:
+def mismatch(job: JobState, actual: Tally, expected: Tally) -> str | None:
     """Describe the first window in which two tallies differ."""
     differences = (actual - expected) + (expected - actual)
     if not differences:
         return None
-    window = key, start = min(window for window, _ in differences)
+    window = min(window for window, _ in differences)
     count = within(actual, window).total()
     correct = within(expected, window).total()
     if count == correct:
-        return f"{key} at {start} ms accounts for the wrong records"
-    return f"{key} at {start} ms accounts for {count} records instead of {correct}"
+        return f"{job.name_of(window)} accounts for the wrong records"
+    return f"{job.name_of(window)} accounts for {count} records instead of {correct}"
 
 
 class JobInvariant:
@@ -87,13 +87,12 @@ class ResultsMatchBatchJob(JobInvariant):
         in_results: Tally = Counter() if self.job.may_expire() else required
         for window, counted in self.job.results():
             if not within(in_results, window) <= counted <= everything:
-                key, start = window
                 return (
-                    f"the count of {key} from {start} ms is {counted.total()}, "
+                    f"the count of {self.job.name_of(window)} is {counted.total()}, "
                     f"but a batch job counts {within(everything, window).total()}"
                 )
-        for (key, start), _ in self.job.dropped() + required - everything:
-            return f"a punctual record of {key} from {start} ms was dropped"
+        for window, _ in self.job.dropped() + required - everything:
+            return f"a punctual record of {self.job.name_of(window)} was dropped"
         return None
 
 
@@ -104,7 +103,7 @@ def unaccounted(job: JobState) -> str | None:
     end = job.closed_before()
     expected = job.tally(it for log in job.logs() for it in log if it.time < end)
     actual = sum(dict(job.results()).values(), job.dropped())
-    return mismatch(actual, expected - job.expired()) or job.unread()
+    return mismatch(job, actual, expected - job.expired()) or job.unread()
 
 
 def AllResultsArrive(sim: Simulation) -> str | None:
@@ -131,7 +130,8 @@ class CheckpointsAreConsistent(JobInvariant):
         expected = self.job.tally(read)
         if self.job.may_expire():  # AllResultsArrive checks that each gap is reported.
             expected &= reflected
-        return mismatch(reflected, expected)
+        problem = mismatch(self.job, reflected, expected)
+        return f"in the checkpoint, {problem}" if problem else None
 
 
 @invariant("Each result is published at most once.", cite="Carbone et al. 2017")

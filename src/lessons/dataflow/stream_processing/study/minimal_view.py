@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from typing import Any
 
 from lessons.dataflow.stream_processing.study.minimal_scenarios import (
@@ -90,15 +91,35 @@ def draw_tunnel(moment: Moment) -> Content:
     return Column([timeline, Row(boxes, gap=8, align="start"), Row(legend)])
 
 
-def output_chips(items: tuple[Any, ...], tone: str | None) -> Content:
-    """Draw the last three counts."""
-    return [
-        Chip(
-            f"{it.key} {it.start // 1000}–{it.start // 1000 + 1} s: {it.count}",
-            tone=tone,
-        )
-        for it in [item for item in items if isinstance(item, Count)][-3:]
-    ]
+def miscount(moment: Moment, invariant: str) -> dict[str, Chip]:
+    """Draw the wrong count that an invariant has reported, by its window's name.
+
+    A trace holds neither the input nor the snapshots, so we read the message.
+    """
+    if moment.violation and moment.violates(invariant):
+        pattern = r"(\w+ \d+–\d+ s)\D+(\d+)\D+(\d+)$"
+        if found := re.search(pattern, moment.violation.reason):
+            window, count, correct = found.groups()
+            text = f"{window}: {count}\nshould be {correct}"
+            return {window: Chip(text, tone="failed")}
+    return {}
+
+
+def output_chips(
+    items: tuple[Any, ...], tone: str | None, wrong: dict[str, Chip] | None = None
+) -> Content:
+    """Draw the last three counts, marking duplicates and the ``wrong`` windows."""
+    counts = [item for item in items if isinstance(item, Count)]
+    chips = []
+    for position, it in enumerate(counts):
+        window = f"{it.key} {it.start // 1000}–{it.start // 1000 + 1} s"
+        if wrong and window in wrong:
+            chips.append(wrong[window])
+        elif it in counts[:position]:
+            chips.append(Chip(f"{window}: {it.count}\nduplicate", tone="failed"))
+        else:
+            chips.append(Chip(f"{window}: {it.count}", tone=tone))
+    return chips[-3:]
 
 
 def task_box(moment: Moment, name: str) -> Box:
@@ -120,13 +141,15 @@ def draw_job(moment: Moment) -> Content:
     fields = moment[SINK].fields
     published = fields.get("published", ())
     dropped = sum(isinstance(item, Record) for item in published)
-    content = [
+    wrong = miscount(moment, "ResultsMatchBatchJob")
+    content: list[Content] = [
         Text(f"epoch {fields.get('epoch', 0)}"),
         Text(f"checkpoint {fields.get('completed', 0)}"),
+        list(miscount(moment, "CheckpointsAreConsistent").values()),
         Text("held back", tone="muted") if held(moment) else None,
         output_chips(held(moment), "pending"),
         Text("published", tone="muted"),
-        output_chips(published, None if moment.violation else "ok"),
+        output_chips(published, None if moment.violation else "ok", wrong),
         Text(f"{dropped} dropped", tone="failed" if dropped else "muted"),
     ]
     sink = Box("Sink", content, node=SINK, tone="failed" if moment.violation else None)

@@ -47,7 +47,7 @@ class NeverBlocks(WindowCounter):
         if isinstance(item, Barrier):
             super().receive(sender, item)
         else:
-            self.process(sender, item)
+            self.process(sender, item)  # Even if the sender is in self.blocked.
 
 
 class PublishesAtOnce(Sink):

@@ -57,6 +57,11 @@ class JobState:
         """Return the window to which a record belongs."""
         return record.key, record.time // self.window * self.window
 
+    def name_of(self, window: Window) -> str:
+        """Name a window as the pictures do, such as "home 1–2 s"."""
+        key, start = window
+        return f"{key} {start / 1000:g}–{(start + self.window) / 1000:g} s"
+
     def tally(self, records: Iterable[InputRecord]) -> Tally:
         """Count records as a batch job would."""
         return Counter((self.window_of(record), record.id) for record in records)
@@ -146,7 +151,7 @@ class MinimalJob(JobState):
     def output(self) -> list[Hashable]:
         """Describe the counts. Two dropped records may rightly be equal."""
         counts = self.items(minimal.Count)
-        return [f"the count of {it.key} from {it.start} ms" for it in counts]
+        return [f"the count of {self.name_of((it.key, it.start))}" for it in counts]
 
     def results(self) -> Iterator[tuple[Window, Tally]]:
         """Yield the published counts."""
