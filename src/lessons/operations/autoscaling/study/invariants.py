@@ -32,7 +32,7 @@ def ReplicasWithinBounds(state: State) -> str | None:
     for node in state.watching("bounds"):
         low, high = node.bounds
         if not low <= node.count <= high:
-            return f"{node.count} instances are requested"
+            return f"{node.count} instances are requested, outside {low} to {high}"
     return None
 
 

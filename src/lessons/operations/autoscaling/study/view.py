@@ -80,6 +80,18 @@ def instances(ready: int, count: int, per_row: int) -> Grid:
     return Grid(rows, gap=2)
 
 
+def draw_violation(moment: Moment) -> Content:
+    """Draw the swings of the replica count, or the bounds that it has left."""
+    fleet = moment["fleet"]
+    if moment.violates("NoOscillation"):
+        swings = " → ".join(map(str, fleet.turning_points))
+        return Chip(f"oscillates: {swings}", tone="failed")
+    if moment.violates("ReplicasWithinBounds"):
+        low, high = fleet.bounds
+        return Chip(f"{fleet.count} requested, {low} to {high} allowed", tone="failed")
+    return None
+
+
 def draw(moment: Moment) -> Content:
     """Draw the fleet's history above its current instances."""
     fleet = moment["fleet"]
@@ -98,7 +110,11 @@ def draw(moment: Moment) -> Content:
     return Column(
         [
             chart(fleet.history, fleet.second),
-            Box(title, [grid, status, Text(totals)], key="instances"),
+            Box(
+                title,
+                [grid, draw_violation(moment), status, Text(totals)],
+                key="instances",
+            ),
         ]
     )
 
