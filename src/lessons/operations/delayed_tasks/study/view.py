@@ -38,6 +38,9 @@ TONES = {"ready": "new", "leased": "muted", "done": "ok", "dead": "failed"}
 
 def draw_card(moment: Moment, card: Card) -> list[Content]:
     """Draw a task, with its due time, the rest of its lease or its outcome."""
+    if moment.violation and moment.violation.reason.startswith(f"{card.id} was done"):
+        revived = Chip(card.id, key=f"task {card.id}", tone="failed")
+        return [revived, Text("was done", tone="failed", bold=True)]
     chip = Chip(card.id, key=f"task {card.id}", tone=TONES.get(card.state))
     if card.state == "leased":
         lease = card.lease / 1000
@@ -68,7 +71,11 @@ def draw_queue(moment: Moment, *, wide: bool) -> Box:
             for title, drawn in columns.items()
         ]
         board = Grid(rows, align="start", row_gap=4)
-    return Box("Queue server", board, node=STORE)
+    missing = []
+    if moment.violates("AcceptedTaskIsStored", "AcceptedTasksSurviveRestart"):
+        lost = set(moment[SHOP].accepted) - {card.id for card in cards}
+        missing = [Chip(f"{id} is not stored", tone="failed") for id in sorted(lost)]
+    return Box("Queue server", [missing, board], node=STORE)
 
 
 def draw_inbox(moment: Moment) -> Box:
