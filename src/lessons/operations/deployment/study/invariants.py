@@ -121,7 +121,7 @@ def NoLostRequest(state: State) -> str | None:
     """It applies unless the strategy allows downtime."""
     lost = any(user.lost for user in state.watching("lost"))
     return (
-        "a request from bob was not served"
+        "a request from Bob was not served"
         if lost and min_available_of(state)
         else None
     )
