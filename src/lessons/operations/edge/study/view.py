@@ -110,7 +110,11 @@ def draw(moment: Moment, *, shadow: bool = True) -> Content:
     slots = [slot(moment, reading) for reading in range(1, 11)]
     backend: list[Content] = [Grid([slots[:5], slots[5:]], gap=4)]
     if shadow:
-        device.append(Text(f"lamp: {sensor.get('lamp', 'off')}"))
+        lamp = f"lamp: {sensor.get('lamp', 'off')}"
+        if moment.violates("ShadowConverges") and sensor["lamp"] != cloud["desired"]:
+            device.append(Chip(f"{lamp}\nshould be {cloud['desired']}", tone="failed"))
+        else:
+            device.append(Text(lamp))
         held = ", ".join(map(str, cloud.get("stored", ()))) or "nothing"
         backend.append(Text(f"held until PUBREL: {held}"))
         halves = [half for half in ("desired", "reported") if half in cloud]
