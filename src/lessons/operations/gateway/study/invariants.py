@@ -171,7 +171,10 @@ def RetriesWithinBudget(state: State) -> str | None:
         # The full gateway may end a window of 10 s up to 2% early.
         allowance = 3 * (1 + gateway.uptime // 9.8)
         if gateway.calls > 1.2 * gateway.forwarded + allowance + ROUNDING:
-            return f"{gateway.calls} calls for {gateway.forwarded} requests"
+            return (
+                f"the gateway has made {gateway.calls} calls "
+                f"for {gateway.forwarded} requests"
+            )
     return None
 
 
@@ -182,7 +185,7 @@ def DeadlineRespected(state: State) -> str | None:
     """Check each call against a deadline measured from the request's arrival."""
     for gateway in state.watching("overrun"):
         if gateway.overrun > 0:
-            return f"a call may outlast its deadline by {gateway.overrun:g} s"
+            return f"a call may outlast its deadline by {gateway.overrun:.2g} s"
     return None
 
 

@@ -69,6 +69,20 @@ def draw_server(moment: Moment, name: str) -> Box:
     return Box(f"Server {name[1:]}", bar, node=name)
 
 
+def draw_violation(moment: Moment, name: str) -> Content:
+    """Draw what is wrong with a gateway's calls, once an invariant is violated."""
+    gateway = moment[name]
+    if moment.violates("OnlyIdempotentRetried") and gateway.post_calls > 1:
+        return Chip(f"POST sent {gateway.post_calls} times", tone="failed")
+    if moment.violates("DeadlineRespected") and gateway.overrun > 0:
+        text = f"timeout ends {gateway.overrun:.2g} s\nafter the deadline"
+        return Chip(text, tone="failed")
+    if moment.violates("RetriesWithinBudget") and gateway.calls > gateway.forwarded:
+        retries = gateway.calls - gateway.forwarded
+        return Chip(f"{retries} retries: over budget", tone="failed")
+    return None
+
+
 def draw_gateway(moment: Moment, name: str) -> Box:
     """Draw a gateway's breakers, and count its calls."""
     fields = moment[name].fields
@@ -77,7 +91,8 @@ def draw_gateway(moment: Moment, name: str) -> Box:
         for server, state in fields.get("breakers", {}).items()
     ]
     calls = f"requests: {fields.get('forwarded', 0)}, calls: {fields.get('calls', 0)}"
-    return Box(f"Gateway {name[1:]}", [Column(breakers, gap=3), Chip(calls)], node=name)
+    content = [Column(breakers, gap=3), Chip(calls), draw_violation(moment, name)]
+    return Box(f"Gateway {name[1:]}", content, node=name)
 
 
 def draw_shop(moment: Moment) -> Content:
