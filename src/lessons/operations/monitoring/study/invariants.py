@@ -123,7 +123,7 @@ class DownTargetAlerts(AfterEvaluation):
             if self.is_down(host) and not monitor.failed():
                 self.missed[host] += 1
             if self.missed[host] >= 3 and f"TargetDown {host}" not in firing:
-                return f"{host} was down for 3 evaluations without an alert"
+                return f"host {host} was down for 3 evaluations without an alert"
         return None
 
 
@@ -181,7 +181,10 @@ class DeliveredOrQueued:
                     if (id, status == "firing") in received:
                         continue
                     if not replica.is_queued(person.name, id, status):
-                        return f"a {status} notification to {person.name} was lost"
+                        return (
+                            f"a {status} notification to {person.name.title()} "
+                            "is neither delivered nor queued on disk"
+                        )
         return None
 
 
@@ -205,11 +208,11 @@ def ResolutionIsNotified(sim: Simulation) -> str | None:
         if any(
             (id, True) not in received[: at + 1] for at, (id, _) in enumerate(received)
         ):
-            return f"{person.name} got a resolution without its alert"
+            return f"{person.name.title()} got a resolution without its alert"
         if over := [
             title(each) for id, each in person.open_alerts().items() if id not in firing
         ]:
-            return f"{person.name} got no resolution of {', '.join(over)}"
+            return f"{person.name.title()} got no resolution of {', '.join(over)}"
     return None
 
 

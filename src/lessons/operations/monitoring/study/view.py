@@ -26,6 +26,12 @@ from lessons.viz.draw import (
 )
 
 STEP = 30  # The seconds between two evaluations.
+#: What Alice's inbox lacks in each violation. Host a gets overloaded, and b crashes.
+MISSING_MAIL = {
+    "DownTargetAlerts": "nothing about host b",
+    "ResolutionIsNotified": "never told that host a has recovered",
+    "DeliveredOrQueued": "alert for host a: not here,\nand not queued on disk",
+}
 
 
 def load_plot(monitor: Any) -> Plot:
@@ -64,8 +70,9 @@ def draw(moment: Moment) -> Content:
         for subject in subjects
     ]
     inbox: list[Content] = [Row(mails, gap=4) if mails else Text("empty", tone="muted")]
-    if moment.violation:
-        inbox.append(Chip("nothing about host b", tone="failed"))
+    for invariant, text in MISSING_MAIL.items():
+        if moment.violates(invariant):
+            inbox.append(Chip(text, tone="failed"))
     if moment["b"].liveness != "down":
         logins = Chip("logins work", tone="ok")
     else:
