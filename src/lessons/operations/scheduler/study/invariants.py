@@ -79,7 +79,10 @@ class SharingIncentive(SchedulerInvariant):
             held = added(dict(t.needs) for t in board.running if t.owner == user)
             share = dominant_share(held, total)
             if share < (1 - one_each) / len(demands) - 1e-9:
-                return f"{user} holds at most {share:.0%} of any resource"
+                return (
+                    f"{user.title()} holds at most {share:.0%} of any resource, "
+                    f"but an equal share is {1 / len(demands):.0%}"
+                )
         return None
 
 
@@ -119,7 +122,10 @@ class OneResultPerTask(SchedulerInvariant):
             first = self.accepted = dict(scheduler.accepted) | self.accepted
             for task, attempt in scheduler.accepted:
                 if attempt != first[task]:
-                    return f"{task} has results from attempts {first[task]}, {attempt}"
+                    return (
+                        f"task {task} has results from attempts "
+                        f"{first[task]} and {attempt}"
+                    )
         for scheduler in self.schedulers(state):
             token = scheduler.job_store.token
             if token not in self.seen:

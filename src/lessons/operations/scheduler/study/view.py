@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
+from lessons.dataflow.compute.resources import fits
 from lessons.dataflow.compute.study.view import on_message
 from lessons.dataflow.compute.tasks import TaskAttempt
 from lessons.minimal import scheduler as minimal
@@ -18,6 +19,7 @@ from lessons.viz.draw import (
     At,
     Box,
     Canvas,
+    Chip,
     Column,
     Content,
     Line,
@@ -137,6 +139,35 @@ def rectangle(left: float, right: float, tone: Any) -> list[Content]:
     ]
 
 
+def unfinished(moment: Moment, board: Board, user: str) -> Content:
+    """Mark a user's pending tasks, once it is clear that they will never run."""
+    needs = [dict(task.needs) for task in board.pending if task.owner == user]
+    if not needs or not moment.violates("AllTasksFinish"):
+        return None
+    capacities = [dict(capacity) for _, capacity in board.workers]
+    runnable = sum(any(fits(need, has) for has in capacities) for need in needs)
+    if runnable:
+        return Chip(f"{runnable} runnable, but never started", tone="failed")
+    return Chip("too large for any worker", tone="pending")
+
+
+def replaced_results(moment: Moment) -> Content:
+    """Draw each task whose accepted result has been replaced by another."""
+    if not moment.violates("OneResultPerTask"):
+        return None
+    first: dict[str, int] = {}
+    for event in moment.events:
+        if isinstance(event, Changed):
+            first = dict(event.after.get("accepted", ())) | first
+    boxes = []
+    for task, attempt in moment["master"].fields.get("accepted", ()):
+        if attempt != first[task]:
+            old = Chip(f"attempt {first[task]}", struck=True)
+            new = Chip(f"replaced by attempt {attempt}", tone="failed")
+            boxes.append(Box(f"Result of task {task}", Row([old, new])))
+    return boxes
+
+
 def user_box(moment: Moment, board: Board, user: str) -> Box:
     """Draw a user's running tasks against the number that half a cluster could run."""
     total = added(dict(capacity) for _, capacity in board.workers)
@@ -148,7 +179,7 @@ def user_box(moment: Moment, board: Board, user: str) -> Box:
     shapes: list[Content] = [
         rectangle(unit * n, unit * (n + 1), TONES[user]) for n in range(len(running))
     ]
-    failed = f"{user} holds" in str(moment.violation or "")
+    failed = f"{user.title()} holds" in str(moment.violation or "")
     if failed:
         for missing in range(len(running), alone):
             shapes.append(rectangle(unit * missing, unit * (missing + 1), "failed"))
@@ -164,6 +195,7 @@ def user_box(moment: Moment, board: Board, user: str) -> Box:
         f"{user.title()}: {len(running)} running, {len(pending)} pending",
         [
             Canvas(shapes, width=244, height=18),
+            unfinished(moment, board, user),
         ],
         node=user,
         tone="failed" if failed else None,
@@ -201,7 +233,8 @@ def draw_cluster(moment: Moment) -> Content:
     board = moment["master"].fields.get("board") or Board((), (), (), 0)
     workers = [name for name in moment.nodes if name.startswith("w")]
     users = Row([user_box(moment, board, user) for user in TONES], gap=8)
-    return Column([users, *(worker_box(board, worker) for worker in workers)], gap=8)
+    boxes = [worker_box(board, worker) for worker in workers]
+    return Column([users, boxes, replaced_results(moment)], gap=8)
 
 
 STYLE = Style(label=words, narrate=narrate)
