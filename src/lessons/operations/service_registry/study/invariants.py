@@ -154,7 +154,10 @@ class WatchHasNoGaps:
             for each in state.watching("mode"):
                 latest, listed = list_at(running(self.world, each.name))
                 if position == latest and cached != listed:
-                    return f"{gateway.name} has other rows at revision {position[1]}"
+                    return (
+                        f"{gateway.name} and {each.name} have different lists, "
+                        f"although both are at revision {position[1]}"
+                    )
         return None
 
 

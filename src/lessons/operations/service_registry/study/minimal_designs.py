@@ -19,7 +19,7 @@ class SameLogId(Registry):
 
     def start(self) -> None:
         super().start()
-        self.log = 1
+        self.log = 1  # Replaces the random id, so a restart goes unnoticed.
 
 
 def after_faults(faults: str, until: float) -> SimulationCheck:

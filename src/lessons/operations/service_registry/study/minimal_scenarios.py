@@ -152,7 +152,7 @@ class TrustsSnapshots(Gateway):
 
     def install(self, snapshot: minimal.Snapshot) -> None:
         super().install(snapshot)
-        self.retained = set()
+        self.retained = set()  # Drops what a restarted registry has forgotten.
 
 
 def cluster(

@@ -25,7 +25,7 @@ from lessons.viz.draw import (
 )
 
 
-def draw_registry(node: Any, names: list[str], narrow: bool) -> Box:
+def draw_registry(moment: Moment, node: Any, names: list[str], narrow: bool) -> Box:
     """Draw a registry's list, with the time left on each lease if it is known."""
     ages = node.fields.get("ages")
     rows: list[list[Content]] = []
@@ -45,7 +45,10 @@ def draw_registry(node: Any, names: list[str], narrow: bool) -> Box:
         content.append(Text(f"{silent} of {len(ages)} silent", tone="muted"))
     if node.mode != "ready":
         content.append(Chip(node.mode, tone="pending"))
-    return Box(node.name.title(), content, node=node.name)
+    live = {name for name in names if moment[name].up}
+    is_wrong = moment.violates("ListsConverge") and set(node.listed) != live
+    outline = "failed" if is_wrong else None
+    return Box(node.name.title(), content, node=node.name, tone=outline)
 
 
 def draw_gateway(moment: Moment) -> Box:
@@ -64,9 +67,17 @@ def draw_gateway(moment: Moment) -> Box:
     broken = not gateway.listed and bool(moment.violation or gateway.lost)
     if broken:
         content.append(Chip("empty", tone="failed"))
+    has_gap = moment.violates("WatchHasNoGaps")
+    if has_gap:
+        lists = [node.listed for node in moment.servers if "mode" in node.fields]
+        missing = {name for listed in lists for name in listed} - set(gateway.listed)
+        content += [
+            Chip(f"{name}\nis missing", tone="failed") for name in sorted(missing)
+        ]
     if gateway.lost:
         content.append(Text(f"errors: {gateway.lost}", tone="failed"))
-    return Box("Gateway", content, node="gateway", tone="failed" if broken else None)
+    tone = "failed" if broken or has_gap else None
+    return Box("Gateway", content, node="gateway", tone=tone)
 
 
 def draw(moment: Moment) -> Content:
@@ -79,7 +90,7 @@ def draw(moment: Moment) -> Content:
     boxes = [Box(n.name, node=n.name, tone="ok" if n.up else None) for n in shops]
 
     def lower(narrow: bool) -> Row:
-        lists = [draw_registry(node, names, narrow) for node in registries]
+        lists = [draw_registry(moment, node, names, narrow) for node in registries]
         gap = 34 if narrow or len(lists) > 1 else 170
         return Row([Row(lists, gap=8), draw_gateway(moment)], gap=gap, align="start")
 
