@@ -83,8 +83,28 @@ def interval(bar: SpanBar, now: int = 0, note: str = "") -> Span:
     return Span(bar.start, bar.end, f"error, {text}", tone=2)
 
 
+def draw_mixed_trace(bars: tuple[SpanBar, ...]) -> Content:
+    """Draw the stored trace that has the spans of the most requests."""
+    requests: dict[str, set[int]] = {}
+    for bar in bars:
+        requests.setdefault(bar.trace, set()).add(bar.request)
+    trace = max(requests, key=lambda id: len(requests[id]))
+    lanes: dict[str, list[Span]] = {}
+    for bar in sorted(bars, key=lambda bar: (bar.start, bar.request)):
+        if bar.trace == trace:
+            tone = "new" if bar.request == min(requests[trace]) else "failed"
+            end = bar.end or bar.start
+            span = Span(bar.start, end, f"request {bar.request}", tone=tone)
+            lanes.setdefault(bar.service, []).append(span)
+    verdict = Chip(f"{len(requests[trace])} requests in one trace", tone="failed")
+    content = Column([Timeline(lanes, axis=None), verdict], gap=10)
+    return Group("What the collector stored", content)
+
+
 def draw_request(moment: Moment) -> Content:
     """Draw one request's true waterfall, and then the stored one."""
+    if moment.violates("OneRequestPerTrace"):
+        return draw_mixed_trace(bars_of(moment["collector"]))
     services = [node for node in moment.servers if node.name != "collector"]
     actual = {node.name: bars_of(node) for node in services}
     kept = {bar.service: bar for bar in bars_of(moment["collector"])}
@@ -98,7 +118,7 @@ def draw_request(moment: Moment) -> Content:
         store[name] = [interval(kept[name])] if name in kept else []
         if moment.violation and name not in kept:
             store[name] = [
-                Span(bar.start, bar.end or now, "missing", tone="muted", dashed=True)
+                Span(bar.start, bar.end or now, "missing", tone="failed", dashed=True)
                 for bar in actual[name]
             ]
     if deepest and (deepest == CHAIN[-1] or moment.violation):
