@@ -161,7 +161,12 @@ class OneResultPerCommand(WorkflowInvariant):
                 event.id for event in each.history + each.inbox if event.kind in RESULTS
             ]
             if len(set(ids)) < len(ids):
-                return f"{each.id} has results for the commands {ids}"
+                repeated = max(ids, key=ids.count)
+                names = (
+                    it.name for it in each.history if it.id == repeated and it.name
+                )
+                command = next(names, f"command {repeated}")
+                return f"the history of {each.id} has two results for {command}"
         return None
 
 

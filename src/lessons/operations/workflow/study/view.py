@@ -109,6 +109,12 @@ def draw_history(moment: Moment, history: minimal.History) -> Box:
             rows[-1][1] = Chip(event.value or "fired", tone="ok")
         else:
             rows.append([None, Chip(event.value or "fired", tone="failed")])
+    # The invariants are checked after every event, so the last one is at fault.
+    if rows and moment.violates("OneResultPerCommand"):
+        rows[-1][1] = Chip(f"{history[-1].value or 'fired'}\nagain", tone="failed")
+    elif rows and moment.violates("HistoryReplays") and history[-1].kind != "result":
+        command = history[-1].name or history[-1].kind
+        rows[-1][0] = Chip(command, tone="failed", width=70)
     header = [Text("command", tone="muted"), Text("result", tone="muted")]
     content: list[Content] = [Grid([header, *rows], gap=8)]
     if moment.violation and moment.violation.invariant != "ChargedOnce":
