@@ -117,6 +117,10 @@ def CommitsAreAtomic(state: State) -> str | None:
         for start, time in [*shard.ended.items(), *shard.records.items()]:
             outcome = "aborted" if time is None else f"committed at {time}"
             name, first = first_seen.setdefault(start, (shard.name, outcome))
+            if outcome != first and name == shard.name:
+                return (
+                    f"T{start} {first} on {name}, whose record says that it {outcome}"
+                )
             if outcome != first:
                 return f"T{start} {first} on {name}, but {outcome} on {shard.name}"
     return None

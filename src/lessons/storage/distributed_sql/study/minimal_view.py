@@ -81,23 +81,46 @@ def narrate(event: object) -> str:
     return "holds the writes" if event.after.get("prepared") else "updates its state"
 
 
-def draw_shard(shard: NodeState) -> Box:
+def draw_pair(moment: Moment, key: str, value: object) -> Chip:
+    """Draw a row or an index entry, in red if the violation is about its key."""
+    text = pair_text(key, value)
+    if moment.violation and moment.violation.reason.endswith(key):
+        return Chip(f"{text}\nis stale", tone="failed")
+    return Chip(text, height=22)
+
+
+def draw_outcome(moment: Moment, start: int, commit_time: int | None) -> Content:
+    """Draw how a shard ended a transaction, and mark it if the home shard differs."""
+    verb, tone = ("aborted", "failed") if commit_time is None else ("committed", "ok")
+    homes = [moment[name] for name in SHARDS if start in moment[name].records]
+    if any(home.ended.get(start, commit_time) != commit_time for home in homes):
+        return Chip(f"T{start} wrongly\n{verb}", tone="failed")
+    if moment.violates("CommitsAreAtomic"):
+        return Text(f"T{start} {verb}")  # Only the wrong outcome should be red.
+    return Text(f"T{start} {verb}", tone=tone)
+
+
+def draw_shard(moment: Moment, shard: NodeState) -> Box:
     """Draw a shard's latest pairs, its prepared writes and its outcomes."""
     is_index = shard.name == SHARDS[-1]
     content: list[Content] = [
-        Chip(pair_text(key, value), height=22) for key, value in shard.latest.items()
+        draw_pair(moment, key, value) for key, value in shard.latest.items()
     ]
+    is_stuck = moment.violates("NothingStaysPrepared")
+    state, tone = ("is stuck", "failed") if is_stuck else ("prepared", "pending")
     for start, writes in shard.prepared.items():
-        content.append(Text(f"T{start} prepared", tone="pending"))
+        content.append(Text(f"T{start} {state}", tone=tone))
         for key, value in writes.items():
             text = pair_text(key, value)
-            content.append(Chip(text, tone="pending", struck=value is None, height=22))
+            content.append(Chip(text, tone=tone, struck=value is None, height=22))
     for start, time in shard.ended.items():
-        verb, tone = ("aborted", "failed") if time is None else ("committed", "ok")
-        content.append(Text(f"T{start} {verb}", tone=tone))
-    for time in shard.records.values():
+        content.append(draw_outcome(moment, start, time))
+    for start, time in shard.records.items():
         decision = "abort" if time is None else f"commit at {time}"
-        content.append(Chip(f"record:\n{decision}", tone="new"))
+        if time is not None and shard.ended.get(start, time) is None:
+            content.append(Chip(f"record:\n{decision}\nafter abort", tone="failed"))
+        else:
+            content.append(Chip(f"record:\n{decision}", tone="new"))
     title = f"{shard.name}: {'by_owner' if is_index else 'accounts'}"
     return Box(title, Column(content, gap=3), node=shard.name)
 
@@ -114,7 +137,7 @@ def draw(moment: Moment) -> Content:
     """Draw the SQL servers and the oracle above the shards."""
     oracle = Box("Oracle", node="oracle")
     servers = [draw_server(moment["n1"]), oracle, draw_server(moment["n2"])]
-    shards = [draw_shard(moment[name]) for name in SHARDS]
+    shards = [draw_shard(moment, moment[name]) for name in SHARDS]
     top = Row(servers, gap=30, overflow="keep")
     return Column([top, Row(shards, gap=8, align="start", overflow="keep")], gap=40)
 
