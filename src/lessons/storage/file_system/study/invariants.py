@@ -31,6 +31,15 @@ class ReplicaSummary(NamedTuple):
     preview: str
 
 
+def chunk_name(state: State, handle: int) -> str:
+    """Name a chunk as the pictures do: by its file and index, if those are watched."""
+    for master in state.watching("chunks"):
+        for name, chunk in master.chunks.items():
+            if chunk.handle == handle:
+                return str(name)
+    return f"chunk {handle}"
+
+
 def preview(data: bytes) -> str:
     """Return the first bytes as text, with dots for unprintable ones."""
     text = "".join(chr(byte) if 32 <= byte < 127 else "." for byte in data[:8])
@@ -145,8 +154,8 @@ def ReplicasAreIdentical(state: State) -> str | None:
             expected, other = seen.setdefault(key, (checksum, server.name))
             if checksum != expected:
                 return (
-                    f"chunk {chunk} differs between {other} and {server.name} "
-                    f"after mutation {serial}"
+                    f"{chunk_name(state, chunk)} differs between {other} and "
+                    f"{server.name} at serial {serial}"
                 )
     return None
 
@@ -175,7 +184,8 @@ class NoStaleReads:
             for master in state.watching("versions"):
                 if version < master.versions.get(chunk, 0):
                     return (
-                        f"{server.name} served version {version} of chunk {chunk}, "
+                        f"{server.name} served version {version} of "
+                        f"{chunk_name(state, chunk)}, "
                         f"but the current version is {master.versions[chunk]}"
                     )
             self.checked[server.name] = count

@@ -93,6 +93,16 @@ def draw_race(moment: Moment) -> Content:
     return shapes
 
 
+def has_diverged(moment: Moment, stored: minimal.Replica, handle: int) -> bool:
+    """Return whether a replica with the same version and serial holds other data."""
+    copies = [node.fields.get("replicas", {}).get(handle) for node in moment.servers]
+    return moment.violates("ReplicasAreIdentical") and any(
+        (other.version, other.serial) == (stored.version, stored.serial)
+        and other.data != stored.data
+        for other in filter(None, copies)
+    )
+
+
 def replica(moment: Moment, server: str, handle: int) -> Content:
     """Draw a replica with its version, serial number and role."""
     stored = moment[server].replicas[handle]
@@ -106,6 +116,9 @@ def replica(moment: Moment, server: str, handle: int) -> Content:
         is_wrong = moment.violation and moment.violation.invariant == "NoStaleReads"
         tone = "failed" if is_wrong and was_served else "pending"
         role = "stale, but served" if tone == "failed" else "stale"
+    if has_diverged(moment, stored, handle):
+        tone = "failed"
+        role = "differs"
     return Column(
         [
             Chip(as_text(stored.data) or "empty", tone=tone, mono=True, width=90),
