@@ -160,8 +160,10 @@ def TraversalsAreComplete(state: State) -> str | None:
         query = client.query
         if query.outcome == "ok":
             expected = breadth_first(FRIENDS, query.start, query.hops)
-            if wrong := expected ^ set(query.visited):
-                return f"the result is wrong about {', '.join(sorted(wrong))}"
+            if missing := expected - set(query.visited):
+                return f"the result omits {', '.join(sorted(missing))}"
+            if extra := set(query.visited) - expected:
+                return f"the result wrongly includes {', '.join(sorted(extra))}"
     return None
 
 
