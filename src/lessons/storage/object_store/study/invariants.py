@@ -242,6 +242,9 @@ class BucketModel(Model):
 @invariant("Puts, gets and deletes are linearizable.")
 def OperationsAreLinearizable(sim: Simulation) -> str | None:
     """Check the history against ``BucketModel``."""
+    for get in succeeded(sim, "get"):
+        if get.value == "a mixture":  # No order of the operations could explain it.
+            return f"{get.client.title()} got a mixture of bytes that no client put"
     found = linearizable(called(sim, *BucketModel.operations), BucketModel())
     return None if found.holds else str(found)
 

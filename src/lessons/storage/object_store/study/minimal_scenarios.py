@@ -30,7 +30,7 @@ class InPlaceClient(minimal.StoreClient):
 
     def new_file(self, epoch: int) -> str:
         """Return the same name every time. Our scenarios have only one key."""
-        return f"0-{KEY}"
+        return f"0-{KEY}"  # The same name for every version of the object.
 
 
 class UnfencedMetadata(minimal.MetadataServer):
@@ -121,7 +121,8 @@ class WatchedClient(minimal.StoreClient):
         else:
             if name == "get":
                 value = CONTENTS.get(result, "a mixture") if result else "nothing"
-                self.status = (f"got {value}", "ok")
+                tone = "failed" if value == "a mixture" else "ok"
+                self.status = (f"got {value}", tone)
             else:
                 value = "ok" if result else "exists"
                 self.status = (f"stored {args[0]}" if result else "key exists", "ok")

@@ -46,7 +46,10 @@ def draw_counters(moment: Moment) -> Content:
     chips = []
     for version in sorted({*counts, current} & set(TONES)):
         count = counts[version]
-        if count >= minimal.K:
+        if version == current and moment.violates("FragmentsAreStored"):
+            text = f"{version}: only {count} of {len(DISKS)} fragments"
+            chips.append(Chip(text, tone="failed"))
+        elif count >= minimal.K:
             tone = "ok" if version == current else "muted"
             chips.append(Chip(f"{version}: {count} fragments", tone=tone))
         else:
