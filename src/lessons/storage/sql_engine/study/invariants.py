@@ -33,7 +33,10 @@ def OptimizerPreservesResults(
     actual = db.run(query).rows
     if Counter(expected) == Counter(actual):
         return None
-    return f"unoptimized: {format_rows(expected)}; optimized: {format_rows(actual)}"
+    return (
+        f"the optimized plan returns {format_rows(actual)} "
+        f"instead of {format_rows(expected)}"
+    )
 
 
 @invariant(
@@ -122,4 +125,8 @@ def NoSqlInjection(
 
 def format_rows(rows: Iterable[Row]) -> str:
     """Format rows on one line, in sorted order."""
-    return ", ".join(sorted(" ".join(map(str, row)) for row in rows)) or "no rows"
+    texts = [
+        ", ".join("NULL" if value is None else str(value) for value in row)
+        for row in rows
+    ]
+    return ", ".join(f"({text})" for text in sorted(texts)) or "no rows"
