@@ -96,7 +96,7 @@ def AllVectorsReachable(index: Hnsw) -> str | None:
     for id, vector in index.vectors.items():
         distance, _ = index.search(vector, 1, size)[0]
         if distance > 0:
-            return f"with ef = {size}, the search for {id} ends {distance:.0f} away"
+            return f"even a beam as wide as all {size} vectors misses vector {id}"
     return None
 
 
