@@ -76,6 +76,8 @@ def row_by_row(table: Batch, query: Query) -> dict[Any, Any]:
 def MatchesSingleNode(sim: Simulation) -> str | None:
     """The query has finished, with the result that a single machine computes."""
     node = sim.state["coordinator"]
+    if node.result is None and node.expected is not None:
+        return "the query has not finished"
     if node.result != node.expected:
         return f"the result is {node.result} instead of {node.expected}"
     return None
