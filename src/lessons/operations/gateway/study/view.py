@@ -91,7 +91,11 @@ def draw_gateway(moment: Moment, name: str) -> Box:
         for server, state in fields.get("breakers", {}).items()
     ]
     calls = f"requests: {fields.get('forwarded', 0)}, calls: {fields.get('calls', 0)}"
-    content = [Column(breakers, gap=3), Chip(calls), draw_violation(moment, name)]
+    content: list[Content] = [
+        Column(breakers, gap=3),
+        Chip(calls),
+        draw_violation(moment, name),
+    ]
     return Box(f"Gateway {name[1:]}", content, node=name)
 
 
