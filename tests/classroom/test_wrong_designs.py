@@ -59,7 +59,14 @@ def test_a_wrong_method_that_super_calls_is_compared_too() -> None:
     assert {"-    self.start()", "-    del request"} <= set(lines)
     assert " # Here, super() is DeafReplica:" in lines
     assert any(line.startswith("+") for line in lines)
-    assert "super() is" not in design_diff(ForgetfulReplica, Replica)
+
+
+def test_a_wrapper_is_followed_by_the_correct_method_that_it_wraps() -> None:
+    changes = design_diff(ForgetfulReplica, Replica)
+    wrapper, wrapped = changes.split(" # Here, super() is the correct code:\n")
+    assert "-    self.start()" in wrapper
+    assert wrapped.startswith(" def on_store(")
+    assert not any(line.startswith(("+", "-")) for line in wrapped.splitlines())
 
 
 def test_the_prefix_of_the_correct_module_is_no_difference() -> None:

@@ -14,6 +14,8 @@ from lessons.classroom.source import listing
 #: Attributes that only affect how a run is recorded, or that Python sets by itself.
 IGNORED = re.compile(r"watched|_abc_impl|__\w+__")
 PLAIN = (bool, int, float, str, tuple, type(None))
+#: A wrong design extends these to add its own fields, so their code explains nothing.
+SETUP_METHODS = ("__init__", "start")
 MISSING = object()
 
 
@@ -90,12 +92,16 @@ def _overrides(name: str, wrong: type, correct: type) -> Iterator[str]:
     """Follow ``super()`` calls until they reach or replace the correct method."""
     owners = [kind for kind in wrong.__mro__ if name in vars(kind)]
     for depth, owner in enumerate(owners):
-        if owner in correct.__mro__:
-            return
         if owner.__name__.startswith("Watched"):
             continue
-        heading = f" # Here, super() is {owner.__name__}:\n" if depth else ""
         source = _source(name, vars(owner)[name])
+        if owner in correct.__mro__:
+            is_on_page = owner.__module__.startswith("lessons.minimal.")
+            if is_on_page and name not in SETUP_METHODS:
+                context = line_diff(source, source)
+                yield f" # Here, super() is the correct code:\n{context}"
+            return
+        heading = f" # Here, super() is {owner.__name__}:\n" if depth else ""
         if f"super().{name}(" not in source:
             replaced = _source(name, inspect.getattr_static(correct, name, MISSING))
             yield heading + line_diff(source, replaced)
