@@ -1,7 +1,8 @@
-"""The examples in docstrings produce the output they show."""
+"""The examples in docstrings and reference pages produce the output they show."""
 
 import doctest
 import importlib
+import re
 from pathlib import Path
 
 import pytest
@@ -10,6 +11,7 @@ import lessons
 from lessons.chapters import chapters
 
 ROOT = Path(lessons.__file__).parent
+BOOK = Path(__file__).parents[1] / "book"
 
 
 def modules_with_examples() -> list[str]:
@@ -35,3 +37,24 @@ def test_docstring_examples(name, tmp_path, monkeypatch):
     names = {} if hasattr(module, "__path__") else None
     result = doctest.testmod(module, globs=names, optionflags=doctest.ELLIPSIS)
     assert result.failed == 0, f"{result.failed} examples failed: see the output below"
+
+
+def fenced_blocks(page: Path, language: str) -> list[str]:
+    """Return the contents of a Markdown page's code blocks in one language."""
+    text = page.read_text(encoding="utf-8")
+    return re.findall(rf"```{language}\n(.*?)```", text, re.DOTALL)
+
+
+def test_reference_page_examples(tmp_path, monkeypatch, capsys):
+    """A page's Python blocks run in order, and print its text blocks."""
+    monkeypatch.chdir(tmp_path)
+    patterns = ("reference.md", "reference/*.md", "api.md", "api/*.md")
+    pages = [page for pattern in patterns for page in sorted(BOOK.glob(pattern))]
+    with_code = [page for page in pages if fenced_blocks(page, "python")]
+    assert with_code
+    for page in with_code:
+        names = {"__name__": "__main__"}
+        for block in fenced_blocks(page, "python"):
+            exec(compile(block, f"<example in {page.name}>", "exec"), names)
+        shown = "".join(fenced_blocks(page, "text"))
+        assert capsys.readouterr().out == shown, page.name
