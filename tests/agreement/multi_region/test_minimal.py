@@ -10,7 +10,15 @@ from lessons.agreement.multi_region.study import minimal_scenarios
 from lessons.agreement.multi_region.study.minimal_scenarios import cluster
 from lessons.agreement.multi_region.study.naive import NoLease
 from lessons.check import sweep
+from lessons.minimal.multi_region import (
+    Granted,
+    LeaseServer,
+    Refused,
+    Region,
+    RequestLease,
+)
 from lessons.sim import Simulation, script
+from tests.safeguards import Scripted
 
 
 def after_failover(**settings: Any) -> Simulation:
@@ -56,10 +64,24 @@ def test_without_a_lease_the_old_primary_accepts_another_write() -> None:
 
 
 def test_a_restarted_lease_server_honours_the_current_lease() -> None:
-    sim = minimal_scenarios.cluster()
-    sim.apply(script("1 cut east leases; 1.1 crash leases; 1.2 restart leases"))
-    sim.run(until=3)
-    assert sim.state["leases"].epoch == 1
+    server = Scripted(LeaseServer, ["east", "west"], lease=4)
+    assert server.send(RequestLease(0), "east") == Granted(1)
+    server.cut_power()
+    server.wait(3.9)
+    assert isinstance(server.send(RequestLease(0), "west"), Refused)
+    server.wait(0.2)
+    assert server.send(RequestLease(0), "west") == Granted(2)
+    assert isinstance(server.send(RequestLease(1), "east"), Refused)
+
+
+def test_a_primary_counts_its_lease_from_the_request_and_allows_for_drift() -> None:
+    region = Scripted(Region, ["leases"], regions=("n1",), sync_replicas=0, lease=4)
+    region.wait(0.3)
+    region.answer("leases", RequestLease, Granted(1))
+    region.sim.run(until=3.59)
+    assert region.node.is_primary
+    region.sim.run(until=3.61)
+    assert not region.node.is_primary
 
 
 def test_fencing_protects_writes_from_a_primary_with_a_slow_clock() -> None:

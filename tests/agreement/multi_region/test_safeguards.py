@@ -163,3 +163,13 @@ def test_a_degraded_primary_yields_only_if_a_quorum_could_replace_it(reachable):
         region.answer(name, AskRegion, healthy)
     region.wait(1.0)
     assert outcome == [len(reachable) == 2]
+
+
+def test_a_lease_counts_from_the_request_and_allows_for_drift(region):
+    region.sim.add("store", KVServer, voters=("store",))
+    lease = region.node.primary_lease
+    record = region.sim.complete("n1", lease.look())
+    for request in (lambda: lease.take(record), lease.renew):
+        sent = region.node.monotonic
+        until = region.sim.complete("n1", request())
+        assert until - sent == pytest.approx(9.0)  # 10 s, less 10% for drift.
