@@ -24,7 +24,7 @@ from lessons.storage.distributed_sql import (
 from lessons.storage.distributed_sql.data.primary import ShardPrimary
 from lessons.storage.distributed_sql.messages import parent_name
 from lessons.storage.distributed_sql.study.invariants import INVARIANTS, NoOrphanedLocks
-from lessons.storage.distributed_sql.study.naive import ExpireByAge
+from lessons.storage.distributed_sql.study.naive import AbortsWithoutAsking, ExpireByAge
 from lessons.storage.distributed_sql.study.scenarios import SWEEPS
 from tests.effort import LONG, long_only
 from tests.storage.distributed_sql.bench import Bench
@@ -219,6 +219,13 @@ def test_the_promotion_sweep_promotes_backups(monkeypatch: pytest.MonkeyPatch) -
     monkeypatch.setattr(Shard, "rotated", record)
     assert sweep(SWEEPS["promotion"], range(3)).holds
     assert promoted
+
+
+@EXTENDED
+def test_the_sweep_rejects_shards_that_abort_without_asking() -> None:
+    wrong = {"design": AbortsWithoutAsking}
+    result = sweep(SWEEPS["dead_coordinator"], range(3), parameters=wrong)
+    assert "TransfersAreAtomic" in [each.invariant for each in result.failures]
 
 
 @EXTENDED

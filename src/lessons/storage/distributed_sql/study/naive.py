@@ -6,12 +6,20 @@ from collections.abc import Iterable, Sequence
 from dataclasses import replace
 
 from lessons.agreement.transactions.messages import (
+    ABORTED,
     AbortWork,
+    AskDecision,
     CommitWork,
     ParticipantRecord,
+    WorkIs,
 )
 from lessons.storage.distributed_sql import SqlServer, SqlShard
-from lessons.storage.distributed_sql.messages import ReadRows, ShardWork
+from lessons.storage.distributed_sql.messages import (
+    AskInDoubt,
+    ReadRows,
+    ShardInDoubt,
+    ShardWork,
+)
 from lessons.storage.distributed_sql.sql.session import SqlConnection
 from lessons.storage.distributed_sql.sql.transaction import SqlTransaction
 from lessons.storage.distributed_sql.timestamp_oracle import (
@@ -105,3 +113,14 @@ class NoIdleTimeout(SqlServer):
             is_idle = self.monotonic - connection.last_active > self.limits.idle_timeout
             if connection.tx and is_idle and not connection.busy:
                 self.note("warning: idle in transaction", user=connection.options.user)
+
+
+class AbortsWithoutAsking(SqlShard):
+    """Aborts when the SQL server is silent, instead of asking the home shard."""
+
+    async def ask_shard(
+        self, name: str, question: AskDecision | AskInDoubt, relay: bool = True
+    ) -> WorkIs | ShardInDoubt | None:
+        if isinstance(question, AskDecision):
+            return WorkIs(question.tx, ABORTED)
+        return await super().ask_shard(name, question, relay)

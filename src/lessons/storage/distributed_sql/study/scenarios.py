@@ -79,7 +79,7 @@ TINY_LIMITS = SqlLimits(idle_timeout=0.8, max_row_locks=2, max_batch_writes=1)
 def bank(
     seed: int | str,
     jobs: tuple[int, ...] = JOBS,
-    version: type = SqlShard,
+    version: type | tuple[type, ...] = SqlShard,
     fault_period: float = FAULT_PERIOD,
     retention: float | None = None,
     statement_timeout: float = LIMITS.statement_timeout,
@@ -114,7 +114,9 @@ def bank(
     return add_clients(sim, seed, jobs, fault_period, **teller_options)
 
 
-def dead_coordinator(seed: int | str, jobs: tuple[int, ...] = JOBS) -> Simulation:
+def dead_coordinator(
+    seed: int | str, jobs: tuple[int, ...] = JOBS, design: type[SqlShard] = SqlShard
+) -> Simulation:
     """Run ``bank``, and kill a SQL server for good during a commit across shards."""
     victim = ""
 
@@ -131,7 +133,7 @@ def dead_coordinator(seed: int | str, jobs: tuple[int, ...] = JOBS) -> Simulatio
                 sim.at(sim.now + COMMIT_TIME * self.rng.random()).crash(victim)
             await super().commit(tx, work)
 
-    sim = bank(seed, jobs, DoomedServer, total_timeout=2.0)
+    sim = bank(seed, jobs, (DoomedServer, design), total_timeout=2.0)
     return sim
 
 

@@ -189,7 +189,7 @@ class WatchedTransaction(SqlTransaction):
 
 
 def database(
-    version: type = SqlShard,
+    version: type | tuple[type, ...] = SqlShard,
     level: str = "serializable",
     *,
     shards: ShardMap = TWO_SHARDS,
@@ -206,7 +206,8 @@ def database(
     """Return a simulation with a timestamp oracle, shard servers and SQL servers.
 
     Args:
-        version: A class, such as a naive design, that replaces its base class.
+        version: A class, such as a naive design, that replaces its base class, or
+            several such classes.
         level: The default isolation level.
         shards: The shard map.
         mode: The replication mode.
@@ -236,12 +237,13 @@ def database(
 
 
 def _observed_classes(
-    version: type, display: bool, attributes: dict[str, Any]
+    version: type | tuple[type, ...], display: bool, attributes: dict[str, Any]
 ) -> tuple[type, type]:
     """Return shard and SQL server classes that share a ledger and ``attributes``."""
+    versions = version if isinstance(version, tuple) else (version,)
 
     def choose(correct: type) -> type[Any]:
-        return version if issubclass(version, correct) else correct
+        return next((each for each in versions if issubclass(each, correct)), correct)
 
     shared = {
         **attributes,
