@@ -9,6 +9,7 @@ from typing import cast
 
 from lessons.agreement.blockchain.study.minimal_invariants import INVARIANTS
 from lessons.check import Sweep
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.blockchain import (
     SUBSIDY,
     Block,
@@ -24,6 +25,7 @@ from lessons.sim import Link, Nemesis, Simulation, Uniform
 
 FUNDING = Transaction((), (Output("alice", 100),))
 GENESIS = Block("", (FUNDING,), 0)
+PATIENCE = 300.0  # Virtual seconds, in which about 30 blocks should be found.
 
 
 def pay(to: str) -> Transaction:
@@ -95,4 +97,29 @@ def final_check(sim: Simulation) -> list[str]:
     return ["Agreement"]
 
 
-MINIMAL_SWEEP = Sweep(faulty_network, 80.0, final_check, name="minimal", aimed=True)
+def ConfirmsNewPayment(sim: Simulation) -> str | None:
+    """Check that a payment with no rival, given to one miner, enters every chain."""
+    miners = [cast(Miner, sim.node(name)) for name in ("n1", "n2", "n3")]
+    receiver = sim.world.rng_for("payment").choice(miners)
+
+    def chain(miner: Miner) -> list[Block]:
+        return miner.tree.chain(miner.tree.tip)
+
+    # The payment spends the reward of block 1, so a fork must not remove that block.
+    if not eventually(sim, lambda: len(chain(receiver)) > 6, PATIENCE, every=5.0):
+        return "the chain has stopped growing"
+    coinbase = chain(receiver)[1].transactions[0]
+    payment = Transaction(tuple(created(coinbase)), (Output("carol", SUBSIDY - 1),))
+    receiver.after(0.0, receiver.on_transaction, "alice", payment)
+
+    def has_payment(miner: Miner) -> bool:
+        return any(payment in block.transactions for block in chain(miner))
+
+    if eventually(sim, lambda: all(map(has_payment, miners)), PATIENCE, every=5.0):
+        return None
+    return f"a payment that {receiver.name} received is not confirmed"
+
+
+MINIMAL_SWEEP = Sweep(
+    faulty_network, 80.0, (final_check, ConfirmsNewPayment), name="minimal", aimed=True
+)

@@ -22,9 +22,11 @@ from lessons.agreement.blockchain.study.workload import (
     paid,
 )
 from lessons.check import Sweep, with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
 
 MINERS = ("n1", "n2", "n3")
+PATIENCE = 600.0  # Virtual seconds. Faults can leave the difficulty far too high.
 
 
 def market(
@@ -90,9 +92,31 @@ def confirms_a_payment(sim: Simulation) -> str | None:
     return "neither of Alice's payments is confirmed"
 
 
+def ConfirmsNewPayment(sim: Simulation) -> str | None:
+    """Check that a payment with no rival, given to one miner, enters every chain."""
+    nodes = list(full_nodes(sim.world))
+    receiver = sim.world.rng_for("payment").choice(nodes)
+    # One miner of ``storm`` makes no payment, so its genesis output is unspent.
+    payer = next(node.name for node in nodes if not node.wallet.sent)
+    payment = paid(receiver.chain.at(0), payer, "carol")
+    receiver.after(0.0, receiver.accept_transaction, payment)
+
+    def is_confirmed() -> bool:
+        return all(node.chain.confirmations(payment.id) for node in nodes)
+
+    if eventually(sim, is_confirmed, PATIENCE, every=5.0):
+        return None
+    return f"a payment that {receiver.name} received is not confirmed"
+
+
 SWEEPS = {
     "storm": Sweep(
-        storm, 160.0, Agreement, name="storm", work=confirms_a_payment, aimed=True
+        storm,
+        160.0,
+        (Agreement, ConfirmsNewPayment),
+        name="storm",
+        work=confirms_a_payment,
+        aimed=True,
     ),
     "minimal": minimal_scenarios.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,

@@ -20,6 +20,7 @@ from lessons.agreement.multi_region.study.invariants import (
     lost,
     regions_of,
 )
+from lessons.agreement.multi_region.study.progress import WritesResume
 from lessons.agreement.multi_region.study.random_inputs import INPUT_SWEEP
 from lessons.agreement.multi_region.study.workload import (
     QuietStore,
@@ -29,7 +30,7 @@ from lessons.agreement.multi_region.study.workload import (
 )
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Succeeds, Sweep, variant, with_mixin
+from lessons.check import Sweep, variant, with_mixin
 from lessons.sim import DiskModel, Link, Nemesis, Simulation, Uniform, script
 
 REGIONS = ("east", "west", "europe")
@@ -208,6 +209,7 @@ FINAL_CHECKS = (
     invariants.AcknowledgedWritesSurvive,
     invariants.ReadYourWrites,
     invariants.MonotonicReads,
+    WritesResume,
 )
 
 
@@ -248,13 +250,12 @@ SWEEPS = {
     "minimal": Sweep(
         minimal_scenarios.busy_regions,
         12.0,
-        minimal_scenarios.SESSION_CHECKS,
+        (*minimal_scenarios.SESSION_CHECKS, WritesResume),
         aimed=True,
-        work=Succeeds("write"),
     ),
     "inputs": INPUT_SWEEP,
-    "outages": Sweep(overlapping_outages, 13.0, converges, work=Succeeds("write")),
+    "outages": Sweep(overlapping_outages, 13.0, (converges, WritesResume)),
     "lagging": Sweep(
-        lagging_follower, 14.0, invariants.LossBoundedByLag, work=Succeeds("write")
+        lagging_follower, 14.0, (invariants.LossBoundedByLag, WritesResume)
     ),
 }

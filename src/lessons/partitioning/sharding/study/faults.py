@@ -1,6 +1,7 @@
 """How the standard fault suite is applied to this chapter."""
 
 from lessons.check import FaultSuite
+from lessons.partitioning.sharding.study.progress import MigrationsFinish
 from lessons.partitioning.sharding.study.scenarios import SWEEPS
 
 SERVERS = ("config", "s1", "s2", "s3", "s4")
@@ -12,4 +13,6 @@ FAULT_SUITE = FaultSuite(
     outage=15.0,
     recovery=3.0,
     redundant=("s1", "s2", "s3", "s4"),
+    # A migration needs the links from the primary to the target and to the manager.
+    need_the_link=(MigrationsFinish,),
 )

@@ -13,7 +13,7 @@ from lessons.partitioning.sharding import (
     ShardServer,
     initial_shard_map,
 )
-from lessons.partitioning.sharding.study import minimal_scenarios
+from lessons.partitioning.sharding.study import minimal_scenarios, progress
 from lessons.partitioning.sharding.study.invariants import (
     FullCoverage,
     Linearizable,
@@ -131,11 +131,22 @@ def hot_key(seed: int) -> Simulation:
     return sim
 
 
+MINIMAL_CHECKS = (
+    Linearizable,
+    progress.MinimalMigrationsFinish,
+    progress.MinimalRequestsAreAnswered,
+)
 SWEEPS = {
     "shop": Sweep(
         shop,
         until=2.5,
-        final_checks=(Served, FullCoverage, Linearizable),
+        final_checks=(
+            Served,
+            FullCoverage,
+            Linearizable,
+            progress.MigrationsFinish,
+            progress.RequestsAreAnswered,
+        ),
         operations=("steps", "changes"),
         aimed=True,
     ),
@@ -146,10 +157,10 @@ SWEEPS = {
         operations=("steps",),
         aimed=True,
     ),
-    "minimal": Sweep(minimal_scenarios.busy_store, 4.0, Linearizable, aimed=True),
+    "minimal": Sweep(minimal_scenarios.busy_store, 4.0, MINIMAL_CHECKS, aimed=True),
     "hot_key": Sweep(hot_key, 5.5, Linearizable, work=Succeeds("put")),
     "minimal_links": Sweep(
-        minimal_scenarios.broken_links, 3.0, Linearizable, aimed=True
+        minimal_scenarios.broken_links, 3.0, MINIMAL_CHECKS, aimed=True
     ),
     "inputs": INPUT_SWEEP,
 }
