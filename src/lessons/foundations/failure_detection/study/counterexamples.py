@@ -103,7 +103,7 @@ COUNTEREXAMPLES = (
         "Dadgar et al. 2017",
     ),
     Counterexample(
-        "only direct probes",
+        "only direct probes, and no suspicion",
         naive.DirectProbesOnly,
         SwimNode,
         "Accurate",

@@ -42,7 +42,10 @@ def true_state(moment: Moment, node: NodeState) -> Chip:
 
 
 def belief(observer: NodeState, subject: NodeState, *, detailed: bool) -> Content:
-    """Draw one table entry. It is red if a running node is considered dead."""
+    """Draw one table entry.
+
+    It is red if a running node is considered dead, or suspects itself.
+    """
     table = observer.fields.get("members") or () if observer.up else ()
     entry = next((each for each in table if each.name == subject.name), None)
     if entry is None:
@@ -50,7 +53,7 @@ def belief(observer: NodeState, subject: NodeState, *, detailed: bool) -> Conten
     text = entry.state.value
     tone: Tone = None
     if entry.state is MemberState.SUSPECT:
-        tone = "pending"
+        tone = "failed" if observer.name == subject.name else "pending"
     elif entry.state is MemberState.DEAD and subject.up:
         tone = "failed"
     elif entry.gone:
@@ -59,7 +62,8 @@ def belief(observer: NodeState, subject: NodeState, *, detailed: bool) -> Conten
         tone = "new"
     if detailed:
         text += f"\n#{entry.incarnation}"
-        if seconds := observer.fields.get("countdowns", {}).get(subject.name):
+        seconds = observer.fields.get("countdowns", {}).get(subject.name)
+        if seconds and tone != "failed":
             text += f" · {seconds} s"
     if tone == "failed":
         text += " ✗" if detailed else "\n✗"

@@ -32,7 +32,7 @@ def prices(delivered: tuple[Update, ...]) -> dict[str, str]:
 
 
 def price_list(moment: Moment, name: str) -> Box:
-    """Draw a node's prices, and mark those for which it lacks an update."""
+    """Draw a node's prices, and mark those with a missing or repeated update."""
     node = moment[name]
     missing = {
         update.text.split()[0]
@@ -40,17 +40,24 @@ def price_list(moment: Moment, name: str) -> Box:
         for update in other.delivered
         if other.up and node.up and update not in node.delivered
     }
+    repeated = {each.text for each in node.delivered if node.delivered.count(each) > 1}
     content: list[Content] = []
     for product, text in prices(node.delivered).items():
-        if product in missing:
+        if text in repeated:
+            content.append(Chip(text, tone="failed", width=80))
+        elif product in missing:
             tone = "failed" if moment.violation else "pending"
             content.append(Chip(text, tone=tone, width=80))
         elif text != INITIAL_PRICES[product]:
             content.append(Chip(text, tone="new", width=80))
         else:
             content.append(Chip(text, width=80))
-    if missing and moment.violation:
-        content.append(Text("missed an\nupdate", tone="failed", bold=True))
+    if repeated:
+        content.append(Text("delivered\ntwice", tone="failed", bold=True))
+    elif missing and moment.violation:
+        is_early = moment.violation.invariant == "FifoOrder"
+        fault = "out of\norder" if is_early else "missed an\nupdate"
+        content.append(Text(fault, tone="failed", bold=True))
     content += [Text(f"holds back\n{each.text}", tone="pending") for each in node.held]
     return Box(display_name(name), content, node=name)
 

@@ -55,7 +55,8 @@ def distinct_replicas(
     for key in keys:
         chosen = placement.replicas(key, count)
         if len(set(chosen)) < count:
-            return f"{count} replicas of {key!r} are on only {sorted(set(chosen))}"
+            nodes = " and ".join(sorted(set(chosen)))
+            return f"{count} replicas of {key!r} are on only {nodes}"
     return None
 
 

@@ -102,7 +102,7 @@ class LiveContactsKept(RoutingTableInvariant):
         for address in sorted(set(before) - set(peer.contacts.split())):
             if peer.unanswered[address] < peer.stale_after:
                 return (
-                    f"{peer.name} evicted {address} after "
+                    f"{peer.name.title()} evicted {address.title()} after "
                     f"{peer.unanswered[address]} unanswered requests"
                 )
         return None
