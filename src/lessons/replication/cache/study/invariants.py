@@ -37,8 +37,8 @@ class NoStaleReads:
                 )
                 if operation.kind == "read" and operation.version < newest:
                     return (
-                        f"{user.name} read version {operation.version} of "
-                        f"{operation.key} after version {newest} was written"
+                        f"{user.name.title()}'s read of “{operation.key}” missed a "
+                        "write that had already completed"
                     )
         return None
 
@@ -48,7 +48,7 @@ def SingleLoad(state: State) -> str | None:
     """Concurrent readers share one load."""
     return next(
         (
-            f"{shop.name} has {shop.loads} concurrent loads"
+            f"the {shop.name} is running {shop.loads} queries at once"
             for shop in state.watching("loads")
             if shop.loads > 1
         ),

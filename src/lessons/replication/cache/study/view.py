@@ -33,8 +33,10 @@ from lessons.viz.draw import (
 def database(moment: Moment) -> Box:
     """Draw the row, and the replies that have been read but not yet sent."""
     node = moment["database"]
+    is_stampede = moment.violation and moment.violation.invariant == "SingleLoad"
+    tone = "failed" if is_stampede else "pending"
     replies = [
-        Chip(f"{value} for {client.title()}", tone="pending")
+        Chip(f"{value} for {client.title()}", tone=tone)
         for client, value in node.replies
     ]
     content = [
@@ -83,16 +85,21 @@ def status(moment: Moment, name: str) -> Content:
     return Chip(client.status, tone="failed" if stale else "ok")
 
 
-def arrivals(moment: Moment) -> Content:
-    """Draw the order in which the latest steps of loads and writes have arrived."""
-    steps = [
-        Chip(f"{event.sender.title()}\n{label(event.message)}")
-        for event in moment.events
-        if isinstance(event, Delivered)
-        and isinstance(event.message, Query | Set | Update | Delete)
-    ]
+def latest_steps(moment: Moment) -> Content:
+    """Draw the order in which the latest steps of loads and writes took effect."""
+    executed: list[Delivered] = []
+    updates: dict[str, Delivered] = {}
+    for event in moment.events:
+        match event:
+            case Delivered(message=Query() | Set() | Delete()):
+                executed.append(event)
+            case Delivered(message=Update(value=value)):
+                updates[value] = event  # A slow database applies it later.
+            case Changed(after={"price": price}) if price in updates:
+                executed.append(updates.pop(price))
+    steps = [Chip(f"{each.sender.title()}\n{label(each.message)}") for each in executed]
     return (
-        [Text("Order of arrival", tone="muted"), Row(steps[-4:], gap=4)]
+        [Text("Order of execution", tone="muted"), Row(steps[-4:], gap=4)]
         if steps
         else None
     )
@@ -109,7 +116,7 @@ def draw_shop(moment: Moment) -> Content:
         Column([Row(servers, gap=110, align="start"), Row(clients, gap=70)], gap=56),
         Column([Row(servers, gap=12, align="start"), Row(clients, gap=4)], gap=70),
     )
-    return [nodes, arrivals(moment)]
+    return [nodes, latest_steps(moment)]
 
 
 def label(message: object) -> str:

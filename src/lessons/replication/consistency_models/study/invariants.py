@@ -5,6 +5,7 @@ from __future__ import annotations
 from lessons.check import invariant
 from lessons.node import message
 from lessons.replication.consistency_models.study.histories import MODELS
+from lessons.replication.consistency_models.study.view import title
 from lessons.sim import Simulation, State
 
 
@@ -24,7 +25,7 @@ def LogPrefix(state: State) -> str | None:
     for follower in state.watching("leader"):
         log = follower.log
         if log and log != state[follower.leader].log[: len(log)]:
-            return f"the log of {follower.name} is not a prefix of its leader's"
+            return f"the log of {title(follower.name)} is not a prefix of its leader's"
     return None
 
 
@@ -116,5 +117,5 @@ def Convergence(sim: Simulation) -> str | None:
     """Check that every follower has caught up, once writes and faults have stopped."""
     for follower in sim.state.watching("leader"):
         if follower.log != sim.state[follower.leader].log:
-            return f"{follower.name} has not caught up with its leader"
+            return f"{title(follower.name)} has not caught up with its leader"
     return None

@@ -102,8 +102,8 @@ class NoLostUpdates(_SpecificationCheck):
     def __call__(self, state: State) -> str | None:
         for node, lower, value, _ in self.changed(state):
             if not lower <= value:
-                expected = f"expected at least {format_value(lower)}"
-                return f"{node.name} has {format_value(value)}, {expected}"
+                expected = f"but should have at least {format_value(lower)}"
+                return f"{node.name.title()} has {format_value(value)}, {expected}"
         return None
 
 
@@ -114,8 +114,8 @@ class NoResurrection(_SpecificationCheck):
     def __call__(self, state: State) -> str | None:
         for node, _, value, upper in self.changed(state):
             if not value <= upper:
-                expected = f"expected at most {format_value(upper)}"
-                return f"{node.name} has {format_value(value)}, {expected}"
+                expected = f"but should have at most {format_value(upper)}"
+                return f"{node.name.title()} has {format_value(value)}, {expected}"
         return None
 
 

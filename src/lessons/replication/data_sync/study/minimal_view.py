@@ -44,7 +44,7 @@ def card_box(card: Card, source: Card | None, failure: str) -> Box:
     if failure:
         content.append(Text(failure, tone="failed", bold=True))
     if not card.siblings:
-        content.append(Text("erased", tone="muted"))
+        content.append(Text(f"{card.key} erased", tone="muted"))
     elif is_restamped and source:
         old = source.siblings[0].timestamp
         content.append(

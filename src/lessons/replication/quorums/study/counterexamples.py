@@ -33,7 +33,8 @@ REGISTER_COUNTEREXAMPLES = (
         RegisterClient,
         "ReadsLatestWrite",
         SimulationCheck(minimal_scenarios.split_cluster, until=0.6),
-        "Alice writes to r3 and a fallback node, and Bob then reads from r1 and r2.",
+        "Alice writes to replica 3 and a fallback node, and Bob then reads from "
+        "replicas 1 and 2.",
         "DeCandia et al. 2007, section 4.6",
     ),
     Counterexample(

@@ -45,7 +45,12 @@ def replica(moment: Moment, name: str, *, versions: bool) -> Box:
     if item.value is not None:
         content = [Chip(item.value, tone="new" if is_new else None, width=56)]
         if versions:
-            content.append(Text(version(item), tone="muted"))
+            text = version(item)
+            # Three replicas must fit side by side, even if the counter is a timestamp.
+            narrow = text.replace(" ", "\n") if item.counter >= 100 else text
+            content.append(
+                Responsive(Text(text, tone="muted"), Text(narrow, tone="muted"))
+            )
     if name == FALLBACK:
         return Box("Fallback", content, node=name, dashed=True)
     return Box(f"Replica {name[1:]}", content, node=name)

@@ -39,6 +39,24 @@ def summary(cells: Sequence[int]) -> Content:
     )
 
 
+def wrong_registers(moment: Moment) -> Content:
+    """Draw the merged registers, and mark those that the reports do not justify."""
+    aggregator = moment["aggregator"]
+    union = minimal.HyperLogLog(4)
+    for server, _, added in aggregator.received:
+        for item in moment[server].items[:added]:
+            union.add(item)
+    cells: list[Content] = []
+    for actual, expected in zip(aggregator.cells, union.cells, strict=True):
+        if actual == expected:
+            cells.append(Text(actual, mono=True))
+        else:
+            cells.append(Chip(f"{actual}, not {expected}", tone="failed"))
+    senders = sorted({server[1] for server, _, _ in aggregator.received})
+    heading = Text(f"registers from servers {', '.join(senders)}", tone="muted")
+    return Column([heading, Grid(in_rows(cells, 4), gap=8, row_gap=2)], gap=4)
+
+
 def draw_visitors(moment: Moment) -> Content:
     """Draw each server's visitors, and the aggregator's answer beside the truth."""
     all_items = [item for name in SERVERS for item in moment[name].items]
@@ -62,7 +80,7 @@ def draw_visitors(moment: Moment) -> Content:
         sketch = minimal.HyperLogLog(4)
         sketch.cells = list(cells)
         answer = round(sketch.count())
-        merged = summary(cells)
+        merged = wrong_registers(moment) if moment.violation else summary(cells)
     truth = len(set(all_items))
     tone: Tone = "failed" if moment.violation else "new"
     verdict = ""
@@ -75,7 +93,7 @@ def draw_visitors(moment: Moment) -> Content:
         Text(f"answer: {answer}{verdict}", tone=tone, bold=True, align="start"),
         Bar(answer, 18, tone=tone, width=160),
     ]
-    result = Row([merged, Column(bars, gap=3, align="start")], overflow="keep")
+    result = Row([merged, Column(bars, gap=3, align="start")], overflow="stack")
     aggregator = Box("Aggregator", result, node="aggregator")
     return Column([Row(servers, gap=8, overflow="keep"), aggregator], gap=28)
 
