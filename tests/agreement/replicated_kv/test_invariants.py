@@ -72,7 +72,7 @@ def test_request_applied_twice_is_detected() -> None:
     assert world.look("n1", effects=ImmutableList()) is None  # restarted on a snapshot
     assert world.look("n1", effects=ImmutableList([(4, 1, 2)])) is None
     assert world.look("n1", effects=ImmutableList([(4, 1, 2), (6, 1, 1)])) == (
-        "n1 applied request 1 of session 1 as command 3 and again as command 6"
+        "n1 applied request #1 of session 1 twice"
     )
 
 

@@ -33,15 +33,19 @@ def correct_replica(moment: Moment, name: str) -> Box:
             Chip(signer, tone=TONES.get(operation), width=28) for signer in signers
         ]
         slots += [Chip("·", tone="muted", width=28)] * (node.needed - len(signers))
-        votes += [Text(operation), Row(slots, gap=2, overflow="keep")]
+        votes += [Text(operation), Row(slots, gap=1, overflow="keep")]
     outcome: Content = Text("nothing executed", tone="muted")
+    violated = moment.violation.invariant if moment.violation else ""
+    prepared = [request for _, slot, request in node.certified if slot == 0]
     if node.log:
         tone = "failed" if moment.violation else "ok"
         outcome = Chip(node.log[0].operation, tone=tone)
         outcome = [Text("executed", bold=True), outcome]
-    elif node.certified:
-        _, _, request = node.certified[0]
-        outcome = [Text("prepared", bold=True), Chip(request.operation, tone="pending")]
+        if violated == "RequestValidity":
+            outcome = [outcome, Text("forged", tone="failed", bold=True)]
+    elif prepared:
+        tone = "failed" if violated == "UniquePrepared" else "pending"
+        outcome = [Text("prepared", bold=True), Chip(prepared[0].operation, tone=tone)]
     heading = Text(f"needs {node.needed}\nmatching votes", tone="muted")
     return Box(f"Replica {name}", Column([heading, votes, outcome], gap=4), node=name)
 
@@ -51,7 +55,7 @@ def draw(moment: Moment) -> Content:
     faulty = []
     correct = []
     for node in moment.servers:
-        if node.kind == "ScriptedReplica":
+        if "certified" not in node.fields:  # The invariants judge only correct ones.
             title = "Primary r0" if node.name == "r0" else f"Replica {node.name}"
             lies = Text("faulty", tone="failed", bold=True)
             faulty.append(Box(title, lies, node=node.name, dashed=True))
@@ -60,9 +64,14 @@ def draw(moment: Moment) -> Content:
         else:
             correct.append(Box(f"Replica {node.name}", node=node.name))
     liars = Row(faulty, gap=40)
+    # The gaps on a phone leave room for a partition's wall and its label.
+    pairs = [
+        Row(correct[at : at + 2], gap=8, align="start")
+        for at in range(0, len(correct), 2)
+    ]
     return Responsive(
         Column([liars, Row(correct, gap=70, overflow="wrap", align="start")], gap=70),
-        Column([liars, Row(correct, gap=14, overflow="wrap", align="start")], gap=70),
+        Column([liars, Column(pairs, gap=50)], gap=70),
     )
 
 

@@ -24,8 +24,9 @@ def ImmutableVersions(state: State) -> str | None:
     known: dict[tuple[str, str, int], str] = {}
     for user in state.watching("received"):
         for space, path, version, text, _ in user.received:
-            if known.setdefault((space, path, version), text) != text:
-                return f"version {version} of {path} has two different values"
+            first = known.setdefault((space, path, version), text)
+            if first != text:
+                return f"version {version} of {path} is both {first} and {text}"
     return None
 
 

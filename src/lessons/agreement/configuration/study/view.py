@@ -77,7 +77,13 @@ def control_plane(moment: Moment) -> list[Box]:
     state = moment[SERVER].state
     versions = [Chip(f"stable {label(state.stable)}")]
     if state.candidate:
-        versions.append(Chip(f"candidate {label(state.candidate)}", tone="new"))
+        earlier = [
+            Chip(f"earlier v{version}: {text}", tone="failed")
+            for _, _, version, text, _ in moment[SERVER].received
+            if version == state.candidate.version and text != str(state.candidate.value)
+        ]
+        tone = "failed" if earlier else "new"
+        versions += [*earlier, Chip(f"candidate {label(state.candidate)}", tone=tone)]
     return [
         Box("Alice", request, node="alice"),
         Box("Config server", versions, node=SERVER),

@@ -127,7 +127,8 @@ def ReadYourWrites(state: State) -> str | None:
     """Compare the revision that each client last read with the one it last wrote."""
     for user in state.watching("wrote"):
         if user.given < user.wrote:
-            return f"{user.name.title()} wrote zxid {user.wrote} but read {user.given}"
+            name = user.name.title()
+            return f"{name} wrote at zxid {user.wrote}, but then read at {user.given}"
     return None
 
 
@@ -180,7 +181,8 @@ def AtomicConfig(state: State) -> str | None:
     """Holds for workloads in which an update gives all settings the same value."""
     for user in state.watching("settings"):
         if user.settings and len(set(user.settings.split(", "))) > 1:
-            return f"{user.name.title()} has started with {user.settings}"
+            name = user.name.title()
+            return f"{name} has started with mixed versions: {user.settings}"
     return None
 
 

@@ -73,14 +73,22 @@ def draw_config(moment: Moment) -> Content:
     return Responsive(Row(boxes, gap=190), Column(boxes, gap=70))
 
 
-def client_box(client: Any) -> Box:
+def client_box(moment: Moment, client: Any) -> Box:
     """Draw a client with its leadership, configuration and latest result."""
     parts: list[Content] = []
+    violated = moment.violation.invariant if moment.violation else ""
     if client.leads and client.up:
-        parts += [Chip("leads", tone="ok"), Text(f"epoch {client.leads}")]
+        tone = "failed" if violated == "OneLeader" else "ok"
+        parts += [Chip("leads", tone=tone), Text(f"epoch {client.leads}")]
     if client.settings:
         mixed = len(set(client.settings.split(", "))) > 1
         parts.append(Chip(client.settings, tone="failed" if mixed else None))
+        if mixed:
+            parts.append(Text("mixed versions", tone="failed", bold=True))
+    elif violated == "ReadYourWrites" and client.given < client.wrote:
+        parts += [f"wrote at zxid {client.wrote}", f"read at zxid {client.given}"]
+        for path, value in client.values:
+            parts.append(Chip(f"{short(path)} = {value}", tone="failed"))
     elif client.values:
         parts += ["has read", *(setting(*each) for each in client.values)]
     idle = "waiting" if client.watching else "idle"
@@ -113,7 +121,9 @@ def draw_tree(moment: Moment) -> Content:
         if client.up and path in drawn
     ]
     tree = Row(groups or [Text("The tree is empty.", tone="muted")], gap=12)
-    boxes = Row([client_box(client) for client in clients], gap=16, align="start")
+    boxes = Row(
+        [client_box(moment, client) for client in clients], gap=16, align="start"
+    )
     return [Column([tree, boxes], gap=60), arrows]
 
 

@@ -13,7 +13,8 @@ def ConsistentSnapshot(state: State) -> str | None:
     """Find a client whose audit has the wrong sum."""
     for client in state.watching("answer"):
         if client.answer not in ("", "sum 200"):
-            return f"{client.name} found the {client.answer}, but the total is 200"
+            name = client.name.title()
+            return f"{name} found the {client.answer}, but the total is 200"
     return None
 
 
@@ -59,5 +60,5 @@ def Progress(sim: Simulation) -> str | None:
     """Check that every transaction has ended, and that at least one has committed."""
     for client in sim.state.watching("committed"):
         if client.status.startswith("began"):
-            return f"{client.name} is still waiting"
+            return f"{client.name.title()} is still waiting"
     return None if by_timestamp(sim.state) else "no transaction has committed"

@@ -128,15 +128,24 @@ def document(moment: Moment, *, tokens: bool) -> Content:
 
 def draw_leases(moment: Moment, *, tokens: bool = True) -> Content:
     """Draw the timeline, the clients, the lock server and the storage service."""
+    violated = moment.violation.invariant if moment.violation else ""
+    holder = moment["lock"].holder
 
     def client(name: str) -> Box:
         token = moment[name].working
         text = f"token {token}" if tokens else "working"
+        if token and violated == "LeaseSafety" and name != holder:
+            ended = Text("lease ended", tone="failed", bold=True)
+            return Box(name.title(), [Chip(text, tone="failed"), ended], node=name)
         status = Chip(text, tone="new") if token else Text("idle", tone="muted")
         return Box(name.title(), status, node=name)
 
-    holder = moment["lock"].holder
-    lease = Chip(holder.title(), tone="ok") if holder else Text("free", tone="muted")
+    lease: Content = Text("free", tone="muted")
+    if violated == "MonotonicTokens":
+        reused = Text(f"token {moment['lock'].token} again", tone="failed", bold=True)
+        lease = [Chip(holder.title(), tone="failed"), reused]
+    elif holder:
+        lease = Chip(holder.title(), tone="ok")
     server = Box("Lock server", lease, node="lock")
     storage = Box("Storage", document(moment, tokens=tokens), node="storage")
     alice, bob = map(client, CLIENTS)
@@ -145,4 +154,4 @@ def draw_leases(moment: Moment, *, tokens: bool = True) -> Content:
         Column([Row([alice, bob], gap=60), Row([server, storage], gap=20)], gap=44),
     )
     times = Responsive(timeline(moment, 560), timeline(moment, 310))
-    return Column([times, nodes], gap=24)
+    return Column([times, nodes], gap=34)

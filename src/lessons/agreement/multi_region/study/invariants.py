@@ -111,7 +111,7 @@ def LossBoundedByLag(sim: Simulation) -> str | None:
 
 def older_read(sim: Simulation, than: str) -> str | None:
     """Find a read older than an earlier operation in its session."""
-    seen: dict[str, dict[str, Position]] = {}
+    seen: dict[str, dict[str, tuple[Position, object]]] = {}
     for each in history_at(sim, sim.now):
         seen_by_client = seen.setdefault(each.client, {})
         key = each.args[0]
@@ -119,13 +119,15 @@ def older_read(sim: Simulation, than: str) -> str | None:
             seen_by_client.clear()
         elif each.outcome == "ok":
             position = each.value.position if each.value else START
-            if each.name == "read" and position < seen_by_client.get(key, START):
+            value = each.value.value if each.value else "nothing"
+            seen_position, seen_value = seen_by_client.get(key, (START, None))
+            if each.name == "read" and position < seen_position:
                 return (
-                    f"{each.client} reads {key} at {position}, "
-                    f"after a {than} at {seen_by_client[key]}"
+                    f"{each.client.title()} read {value} from “{key}”, "
+                    f"after a {than} of {seen_value} in the same session"
                 )
             if each.name == than:
-                seen_by_client[key] = position
+                seen_by_client[key] = (position, value)
     return None
 
 

@@ -7,7 +7,7 @@ from typing import Any
 from lessons.agreement.multi_region.study.minimal_scenarios import REGIONS, lost_writes
 from lessons.minimal import multi_region as minimal
 from lessons.minimal.multi_region import Entry
-from lessons.trace import Changed, Fired, Invoked, Returned, Trace
+from lessons.trace import Changed, Fired, Invoked, Operation, Returned, Trace
 from lessons.viz import Style, Table, table
 from lessons.viz.draw import (
     Bar,
@@ -64,6 +64,19 @@ def region(moment: Moment, name: str) -> Box:
     return Box(name.title(), [role, epoch, log], node=name)
 
 
+def missed_write(moment: Moment, read: Operation) -> Entry | None:
+    """Return the client's own write that a read has missed, in a failed run."""
+    if moment.violation is None or read.name != "read":
+        return None
+    position = read.value.position if read.value else minimal.START
+    for op in reversed(moment.operations):
+        if op.client == read.client and op.name == "write" and op.outcome == "ok":
+            entry: Entry = op.value
+            if entry.key == read.args[0] and entry.position > position:
+                return entry
+    return None
+
+
 def client(moment: Moment, name: str) -> Box | None:
     """Draw a client with the state of its latest operation, if it is in the run."""
     if name not in moment.nodes:
@@ -82,6 +95,8 @@ def client(moment: Moment, name: str) -> Box | None:
         verb = "wrote" if operation.name == "write" else "read"
         value = operation.value.value if operation.value else "nothing"
         status = Chip(f"{verb} {value}", tone="ok" if operation.value else "pending")
+        if missed := missed_write(moment, operation):
+            status = [f"wrote {missed.value}", Chip(f"read {value}", tone="failed")]
     return Box(name.title(), status, node=name)
 
 

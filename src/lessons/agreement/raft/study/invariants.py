@@ -245,7 +245,7 @@ class AcknowledgedWritesSurvive(CommitTracker):
             command = self.unchecked.pop((name, index))
             if self.entries[index].data != command:
                 return (
-                    f"{name}'s write {command} was acknowledged, but "
+                    f"{name.title()}'s write {command} was acknowledged, but "
                     f"a different entry is committed at index {index}"
                 )
         return None

@@ -9,6 +9,7 @@ from lessons.agreement.raft.study.counterexamples import NEVER
 from lessons.agreement.raft.study.scenarios import scripted_cluster
 from lessons.agreement.replicated_kv.server import KVServer
 from lessons.agreement.replicated_kv.study import (
+    minimal_invariants,
     minimal_naive,
     minimal_scenarios,
     naive,
@@ -288,7 +289,7 @@ MINIMAL_COUNTEREXAMPLES = (
         minimal_naive.NoSavedResults,
         minimal.KVServer,
         "Linearizable",
-        SimulationCheck(_claim, 0.55, Linearizable),
+        SimulationCheck(_claim, 0.55, minimal_invariants.Linearizable),
         "Alice's compare-and-swap succeeds, but her retry is told that it failed.",
         "Ongaro 2014, section 6.3",
     ),
@@ -297,7 +298,9 @@ MINIMAL_COUNTEREXAMPLES = (
         minimal_naive.LocalReads,
         minimal.KVServer,
         "Linearizable",
-        SimulationCheck(minimal_scenarios.deposed_leader, 0.8, Linearizable),
+        SimulationCheck(
+            minimal_scenarios.deposed_leader, 0.8, minimal_invariants.Linearizable
+        ),
         "A deposed leader returns 1 after Bob has written 2.",
         "etcd, issue 741",
     ),

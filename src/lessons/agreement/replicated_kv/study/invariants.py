@@ -69,8 +69,8 @@ class ExactlyOnce:
                 first = self.positions.setdefault((session, number), position)
                 if first != position:
                     return (
-                        f"{node.name} applied request {number} of session {session} "
-                        f"as command {first} and again as command {position}"
+                        f"{node.name} applied request #{number} of session {session} "
+                        "twice"
                     )
         return None
 

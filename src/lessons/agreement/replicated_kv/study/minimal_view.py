@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 from typing import Any
 
+from lessons.agreement.replicated_kv.study.minimal_invariants import call, unexplained
 from lessons.minimal.raft import NotLeader, ProposalResult, Propose
 from lessons.minimal.replicated_kv import Command
 from lessons.trace import Changed, Fired, Invoked, Operation, Returned, Trace
@@ -21,14 +22,6 @@ from lessons.viz.draw import (
     Scene,
     Text,
 )
-
-Scalar = str | int | float | None
-
-
-def call(name: str, args: Any) -> str:
-    """Format an operation as a function call."""
-    shown = [str(arg).strip() if isinstance(arg, Scalar) else "..." for arg in args]
-    return f"{name}({', '.join(shown)})"
 
 
 def request_label(text: str) -> str:
@@ -64,6 +57,14 @@ def shopping_list(server: Any) -> list[Content]:
     return chips or [Text("empty", tone="muted")]
 
 
+def contents(server: Any) -> Content:
+    """Draw a server's shopping list, or else its keys and values."""
+    if "list" in dict(server.contents):
+        return Row([Text("list:", tone="muted"), *shopping_list(server)], gap=6)
+    chips = [Chip(f"{key} = {value}") for key, value in server.contents]
+    return chips or Text("no keys", tone="muted")
+
+
 def operation_label(operation: Operation) -> str:
     """Format an operation, with its result if it is a completed read or swap."""
     text = call(operation.name, operation.args)
@@ -78,6 +79,8 @@ def client(moment: Moment, name: str) -> Box:
     status: Content = Text("idle", tone="muted")
     if operation is not None:
         tone = "ok" if operation.outcome == "ok" else "pending"
+        if moment.violation and operation == unexplained(moment.operations):
+            tone = "failed"
         status = Chip(operation_label(operation), tone=tone)
     return Box(name.title(), status, node=name)
 
@@ -95,12 +98,12 @@ def draw_leader(moment: Moment) -> Content:
 
 
 def draw_cluster(moment: Moment) -> Content:
-    """Draw Alice above the three servers, with their session tables."""
+    """Draw the clients above the three servers, with their session tables."""
     boxes = []
     for server in moment.servers:
         sessions = [Chip(row, tone="new") for row in server.session_table]
         parts = [
-            Row([Text("list:", tone="muted"), *shopping_list(server)], gap=6),
+            contents(server),
             Text("session table", tone="muted"),
             sessions or Chip("empty", tone="muted"),
             Text("log", tone="muted"),
@@ -109,7 +112,10 @@ def draw_cluster(moment: Moment) -> Content:
         title = f"{server.name} ({server.role.value})"
         boxes.append(Box(title, Column(parts, gap=4), node=server.name))
     servers = Row(boxes, gap=24, align="start")
-    return Column([client(moment, "alice"), servers], gap=100)
+    names = [node.name for node in moment.clients]
+    active = [name for name in names if name == "alice" or moment.last_operation(name)]
+    clients = Row([client(moment, name) for name in active], gap=24)
+    return Column([clients, servers], gap=100)
 
 
 def label(message: object) -> str:
@@ -139,8 +145,10 @@ def narrate(event: object) -> str:
             return f"receives the result {value}"
         case Fired(name=name) if name.startswith("ask"):
             return "has an operation to perform"
-        case Changed(after={"contents": [(_, value), *_]}):
+        case Changed(after={"contents": [("list", value), *_]}):
             return f"now has the list “{value.strip()}”"
+        case Changed(after={"contents": [(key, value), *_]}):
+            return f"now has {key} = {value}"
         case Changed(after={"last_applied": index}) if index:
             return f"has applied the log up to index {index}"
         case Changed(after={"role": role}):

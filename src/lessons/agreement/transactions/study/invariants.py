@@ -21,6 +21,11 @@ N = TypeVar("N", bound=Node)
 DOUBT = (PREPARED, PRE_COMMITTED)
 
 
+def display_name(node: str) -> str:
+    """Return a node's name as the pictures show it, such as "Bank 1"."""
+    return node.replace("bank", "Bank ")
+
+
 def partners(bank: Participant) -> dict[str, tuple[str, ...]]:
     """Return the participants of each transaction."""
     return {
@@ -73,7 +78,10 @@ def Atomic(state: State) -> str | None:
         if status in FINAL:
             other, end = ended.setdefault(tx, (name, status))
             if end != status:
-                return f"{tx} is {end} at {other} and {status} at {name}"
+                return (
+                    f"transaction {tx} is {end} at {display_name(other)} "
+                    f"and {status} at {display_name(name)}"
+                )
     return None
 
 
@@ -170,16 +178,16 @@ SAFETY_INVARIANTS = (
 def Termination(sim: Simulation) -> str | None:
     """Check a run that has had enough time to recover."""
     doubts = [
-        f"{tx} is {status} at {name}"
+        f"transaction {tx} is still {status} at {display_name(name)}"
         for name, tx, status in known(sim.state)
         if status not in (COMMITTED, ABORTED)
     ]
     locks = [
-        f"{key} is locked at {node.name}"
+        f"“{key}” is still locked at {display_name(node.name)}"
         for node in sim.state.watching("locks")
         for key in node.locks
     ]
-    return "; ".join(doubts + locks) or None
+    return "; ".join(doubts or locks) or None
 
 
 @invariant("Each outbox message takes effect exactly once.")
