@@ -8,6 +8,10 @@ from typing import NamedTuple
 
 import pytest
 
+from lessons.agreement.locks.study.counterexamples import LEASE_COUNTEREXAMPLES
+from lessons.agreement.raft.study import counterexamples as raft
+from lessons.check import Counterexample
+from lessons.classroom import wrong_designs
 from lessons.trace import Trace
 from lessons.viz.draw import Moment, Scene
 from lessons.viz.draw.render import Frame
@@ -160,3 +164,16 @@ def test_the_picture_makes_no_false_claim(
     chapter: str, design: str, claim: str
 ) -> None:
     assert claim not in ending(chapter, design).picture
+
+
+@pytest.mark.parametrize(
+    ("design", "step"),
+    [
+        (LEASE_COUNTEREXAMPLES[2], "Alice now has a clock that runs at 0.92 times"),
+        (raft.MINIMAL_COUNTEREXAMPLES[1], "Alice can reach both sides of a new"),
+    ],
+)
+def test_the_steps_before_the_failure_are_sentences(
+    design: Counterexample, step: str
+) -> None:
+    assert step in wrong_designs([design]).html()

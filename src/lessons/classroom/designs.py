@@ -20,6 +20,7 @@ from lessons.viz.narration import Narrator
 from lessons.viz.player_data import slug
 
 MAX_STEPS = 7  # The number of captions that lead up to a violation.
+PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
 
 
 @dataclass(frozen=True)
@@ -106,7 +107,8 @@ def _steps(trace: Trace, style: Style) -> list[Mark]:
         words = narrator.sentences.get(event.index) or event.sentence()
         is_fault = isinstance(event, Faulted) and not event.is_request
         if is_fault or isinstance(event, Returned):
-            text = f"At {event.time:.3f} s: {event.node} {words.removesuffix('.')}."
+            actor = event.node.title() if event.node in PEOPLE else event.node
+            text = f"At {event.time:.3f} s: {actor} {words.removesuffix('.')}."
             marks.append(Mark(event.index, text))
     return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
 

@@ -32,6 +32,7 @@ NODE_FAULTS = {
     "resume": "resumes",
     "isolate": "is cut off from all other nodes",
     "step_clock": "has its clock moved by {seconds:+g} s",
+    "drift_clock": "now has a clock that runs at {rate:g} times the true rate",
     "fail_sync": "will fail its next sync",
 }
 
@@ -93,6 +94,9 @@ class Narrator:
                 return self._answer(event)
             case Faulted() if event.name in NODE_FAULTS:
                 return NODE_FAULTS[event.name].format_map(event.args)
+            case Faulted(name="bridge", args={"left": left, "right": right}):
+                sides = f"{_group(left)} | {_group(right)}"
+                return f"can reach both sides of a new partition, {sides}"
             case Faulted():
                 return fault_in_words(event.name, event.args)
         return ""
