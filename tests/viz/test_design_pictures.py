@@ -2,9 +2,10 @@
 
 from __future__ import annotations
 
+import ast
+import json
 from functools import cache
-from importlib import import_module
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 import pytest
 
@@ -15,29 +16,26 @@ from lessons.classroom import wrong_designs
 from lessons.trace import Trace
 from lessons.viz.draw import Moment, Scene
 from lessons.viz.draw.render import Frame
+from tests.source import ROOT
 
-MINIMAL = "MINIMAL_COUNTEREXAMPLES"
-#: The designs and the view that each chapter passes to ``wrong_designs``.
-CHAPTERS = {
-    "foundations.failure_detection": ("MINIMAL", "view.TABLES_VIEW"),
-    "foundations.merkle_trees": ("MINIMAL", "view.VIEW"),
-    "foundations.system_models": ("COUNTEREXAMPLES", "view.VIEW"),
-    "partitioning.peer_to_peer": ("MINIMAL", "view.TREE_VIEW"),
-    "replication.cache": (MINIMAL, "view.VIEW"),
-    "replication.consistency_models": ("COUNTEREXAMPLES", "view.VIEW"),
-    "replication.crdts": (MINIMAL, "view.VIEW"),
-    "replication.data_sync": ("REPLICA_COUNTEREXAMPLES", "minimal_view.TIMELINE_VIEW"),
-    "replication.sketches": (MINIMAL, "view.VISITORS_VIEW"),
-    "agreement.byzantine": ("PBFT_COUNTEREXAMPLES", "view.VIEW"),
-    "agreement.configuration": (MINIMAL, "view.GAUGE_VIEW"),
-    "agreement.coordination": (MINIMAL, "view.TREE_VIEW"),
-    "agreement.isolation": ("COUNTEREXAMPLES", "view.VIEW"),
-    "agreement.locks": ("LEASE_COUNTEREXAMPLES", "view.LEASE_VIEW"),
-    "agreement.multi_region": (MINIMAL, "view.NO_LEASE_VIEW"),
-    "agreement.raft": (MINIMAL, "view.VIEW"),
-    "agreement.replicated_kv": (MINIMAL, "minimal_view.CLUSTER_VIEW"),
-    "agreement.transactions": (MINIMAL, "view.VIEW"),
-}
+
+@cache
+def listed(chapter: str) -> tuple[list[Counterexample], Scene]:
+    """Return the designs and the scene that a notebook passes to wrong_designs."""
+    (path,) = ROOT.glob(f"notebooks/*/{chapter}.ipynb")
+    names: dict[str, Any] = {}
+    for cell in json.loads(path.read_text("utf-8"))["cells"]:
+        source = "".join(cell["source"])
+        if cell["cell_type"] != "code" or source.startswith("%"):
+            continue
+        for statement in map(ast.unparse, ast.parse(source).body):
+            if statement.startswith(("from lessons", "designs = ")):
+                exec(statement, names)
+            elif statement.startswith("wrong_designs("):
+                names["wrong_designs"] = lambda designs, **view: (designs, view)
+                designs, view = eval(statement, names)
+                return list(designs), view["layout"][0]
+    raise LookupError(f"{chapter} lists no wrong designs")
 
 
 class Ending(NamedTuple):
@@ -59,14 +57,11 @@ def last_frame(scene: Scene, trace: Trace) -> str:
 @cache
 def ending(chapter: str, name: str) -> Ending:
     """Run a wrong design and the correct one."""
-    (package,) = (each for each in CHAPTERS if each.endswith(f".{chapter}"))
-    listed, view = CHAPTERS[package]
-    study = f"lessons.{package}.study"
-    designs = getattr(import_module(f"{study}.counterexamples"), listed)
-    module, options = view.split(".")
-    (scene,) = getattr(import_module(f"{study}.{module}"), options)["layout"]
+    designs, scene = listed(chapter)
     design = next(each for each in designs if each.naive.__name__ == name)
     failure = design.failure()
+    assert failure is not None
+    assert failure.trace is not None
     picture = last_frame(scene, failure.trace)
     return Ending(failure.reason, picture, last_frame(scene, design.run()))
 
@@ -94,6 +89,52 @@ def ending(chapter: str, name: str) -> Ending:
         ("replicated_kv", "NoSavedResults", "→ False"),
         ("replicated_kv", "LocalReads", "get(x) → 1"),
         ("transactions", "NeverInquires", "prepared"),
+        ("distributed_sql", "WaitsForCoordinator", "T1 is stuck, 01: alice 90"),
+        ("distributed_sql", "AbortsAlone", "carol 100, T1 wrongly aborted"),
+        ("distributed_sql", "RecordsOnlyCommits", "record: commit at 2 after abort"),
+        ("distributed_sql", "AnnouncesEarly", "carol 100, T1 wrongly committed"),
+        ("distributed_sql", "KeepsOldIndexEntry", "alice/01 is stale"),
+        ("file_system", "CopiesOnlySerial", "c3: old"),
+        ("object_store", "TrustsFragments", "got a mixture"),
+        ("object_store", "WaitsForFour", "v2: only 4 of 6 fragments"),
+        ("compute", "StaticShares", "w1: idle for 15 s"),
+        ("compute", "KeepsLostOutput", "r0: unfinished"),
+        ("compute", "AcceptsDuplicates", "r1: duplicate output: attempts 3 and 4"),
+        ("event_processing", "NeverRepeatsGrants", "never arrived: 2, 3"),
+        ("event_processing", "NeverResendsItems", "never arrived: 0, 1, 2, 3"),
+        ("machine_learning", "AveragingRingWorker", "w2: step 1"),
+        ("machine_learning", "GathersInArrivalOrder", "w2: step 1"),
+        ("machine_learning", "NoRetransmission", "waits for ever"),
+        ("message_queue", "AcksOnAppend", "0: A is missing"),
+        ("message_queue", "UncleanElection", "0: A is missing"),
+        ("message_queue", "TruncatesToWatermark", "1: B is missing"),
+        ("message_queue", "AppendsRetries", "1: A is a duplicate"),
+        ("stream_processing", "CountsOnArrival", "home 1–2 s: 12 should be 20"),
+        ("stream_processing", "NeverBlocks", "checkpoint 4, cart 1–2 s: 3 should be 2"),
+        ("stream_processing", "PublishesAtOnce", "home 0–1 s: 7 duplicate"),
+        ("autoscaling", "RatioOnly", "4 → 100 → 8 → 11"),
+        ("autoscaling", "LowestInWindow", "4 → 16 → 4 → 6"),
+        ("autoscaling", "Unbounded", "128 requested, 1 to 100 allowed"),
+        ("delayed_tasks", "DeletingServer", "invoice-7 is not stored"),
+        ("delayed_tasks", "UnfencedServer", "invoice-7"),
+        ("delayed_tasks", "UnsyncedServer", "invoice-7 is not stored"),
+        ("edge", "SendsOnlyOnChange", "lamp: off should be on"),
+        ("gateway", "RetriesPosts", "POST sent 2 times"),
+        ("gateway", "FullTimeouts", "0.51 s after the deadline"),
+        ("gateway", "NoBudget", "5 retries: over budget"),
+        ("monitoring", "SilencesResolutions", "never told that host a has recovered"),
+        ("monitoring", "SendsOnce", "host a: not here, and not queued on disk"),
+        ("monitoring", "OutboxInMemory", "host a: not here, and not queued on disk"),
+        ("scheduler", "OldestOnly", "10 runnable, but never started"),
+        ("scheduler", "AcceptsLateReports", "replaced by attempt 1"),
+        ("service_registry", "RegistersOnce", "Registry"),
+        ("service_registry", "SameLogId", "shop-4 is missing"),
+        ("tracing", "IndependentTracer", "front: missing"),
+        ("tracing", "KeepsOnlyErrorSpans", "mail: missing"),
+        ("tracing", "ForgetfulCollector", "mail: missing"),
+        ("tracing", "ClockAsTraceId", "front: request 2"),
+        ("workflow", "UncheckedReplay", "ship"),
+        ("workflow", "NoLengthCheck", "shelf 12 again"),
     ],
 )
 def test_the_failure_is_marked_only_in_the_wrong_design(
@@ -129,6 +170,23 @@ def test_the_failure_is_marked_only_in_the_wrong_design(
         ("replicated_kv", "LocalReads", "get(x)"),
         ("transactions", "LogsLate", "Bank 2"),
         ("transactions", "NeverInquires", "Bank 2"),
+        ("distributed_sql", "RecordsOnlyCommits", "record"),
+        ("file_system", "NoLeaseServer", "/log#0"),
+        ("file_system", "CopiesOnlySerial", "/log#0"),
+        ("file_system", "CopiesOnlySerial", "serial 2"),
+        ("object_store", "TrustsFragments", "got a mixture"),
+        ("machine_learning", "AveragingRingWorker", "1.06"),
+        ("machine_learning", "AveragingRingWorker", "1.23"),
+        ("stream_processing", "CountsOnArrival", "home 1–2 s"),
+        ("stream_processing", "NeverBlocks", "cart 1–2 s"),
+        ("stream_processing", "PublishesAtOnce", "home 0–1 s"),
+        ("autoscaling", "Unbounded", "1 to 100"),
+        ("deployment", "StopsAtOnce", "Bob"),
+        ("gateway", "FullTimeouts", "0.51 s"),
+        ("monitoring", "OutboxInMemory", "queued on disk"),
+        ("scheduler", "SumOfShares", "Bob"),
+        ("scheduler", "AcceptsLateReports", "task alice0"),
+        ("workflow", "NoLengthCheck", "reserve"),
     ],
 )
 def test_the_caption_and_the_picture_use_the_same_words(

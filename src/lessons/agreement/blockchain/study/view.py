@@ -133,7 +133,7 @@ def block_tree(moment: Moment) -> Content:
 def draw(moment: Moment) -> Content:
     """Draw Bob and the miners above the block tree."""
     bob = moment["bob"].fields
-    failed = moment.violation and moment.violation.invariant == "PaymentFinal"
+    failed = moment.violates("PaymentFinal")
     balance = f"balance {bob.get('balance', 0)}"
     status = f"confirmations: {bob.get('confirmations', 0)}"
     shop = [

@@ -109,7 +109,7 @@ def client(moment: Moment, name: str) -> Box:
         lines.append(Chip(status, tone="ok" if is_audit else tone))
     else:
         lines.append(Text(status, tone="muted"))
-        is_stuck = moment.violation and moment.violation.invariant == "Progress"
+        is_stuck = moment.violates("Progress")
         if is_stuck and status.startswith("began"):
             lines.append(Chip("still waiting", tone="failed"))
     return Box(name.title(), lines, node=name, width=156)

@@ -113,7 +113,7 @@ def draw_period(sketch: Sketch, lane: str, label: str, x: float, width: float) -
 def document(moment: Moment, *, tokens: bool) -> Content:
     """Draw the contents of the storage service."""
     storage = moment["storage"]
-    if moment.violation and moment.violation.invariant == "NoStaleWrites":
+    if moment.violates("NoStaleWrites"):
         chips = [Chip(storage.value, tone="failed")]
         if storage.overwritten:
             chips.insert(0, Chip(storage.overwritten, struck=True))

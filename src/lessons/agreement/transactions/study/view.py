@@ -94,7 +94,7 @@ def bank(moment: Moment, name: str) -> Box:
     in_doubt = [tx for tx, state in states.items() if state in DOUBT]
     status: Content = Text("no transaction", tone="muted")
     lock = Text("unlocked", tone="muted")
-    if in_doubt and moment.violation and moment.violation.invariant == "Termination":
+    if in_doubt and moment.violates("Termination"):
         status = Chip(states[in_doubt[0]], tone="failed")
         lock = Text("still locked", tone="failed", bold=True)
     elif in_doubt:

@@ -143,7 +143,7 @@ def store(moment: Moment, name: str) -> Box:
         buckets[bucket_of(item.key, replica.bits)].append(text)
     below = [Column(bucket, gap=2) for bucket in buckets]
     content: list[Content] = [draw_tree(nodes, below, drop=40)]
-    if moment.violation and moment.violation.invariant == "Converged":
+    if moment.violates("Converged"):
         content += [
             Chip(f"still has {item.key}={item.value}", tone="failed")
             for item in replica.items

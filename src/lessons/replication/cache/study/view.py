@@ -33,7 +33,7 @@ from lessons.viz.draw import (
 def database(moment: Moment) -> Box:
     """Draw the row, and the replies that have been read but not yet sent."""
     node = moment["database"]
-    is_stampede = moment.violation and moment.violation.invariant == "SingleLoad"
+    is_stampede = moment.violates("SingleLoad")
     tone = "failed" if is_stampede else "pending"
     replies = [
         Chip(f"{value} for {client.title()}", tone=tone)

@@ -62,7 +62,7 @@ def draw_timelines(moment: Moment) -> Content:
     steps = [(card, name) for name in cards for card in cards[name]]
     steps.sort(key=lambda step: step[0].time)
     failures = {}
-    if moment.violation and moment.violation.invariant == "NoLostEdits":
+    if moment.violates("NoLostEdits"):
         failures[cards[steps[-1][1]][-2].time] = "lost"
     elif moment.violation:
         failures[steps[-1][0].time] = "resurrected"

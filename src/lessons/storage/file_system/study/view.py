@@ -44,7 +44,7 @@ def user(moment: Moment, name: str) -> Box:
     elif operation and operation.name == "write":
         status = Chip(f"wrote {str(operation.args[1])[:8]}", tone="ok")
     elif operation:
-        disagree = moment.violation and moment.violation.invariant == "ReadersAgree"
+        disagree = moment.violates("ReadersAgree")
         status = Chip(f"read {operation.value}", tone="failed" if disagree else "ok")
     return Box(name.title(), status, node=name)
 
@@ -113,7 +113,7 @@ def replica(moment: Moment, server: str, handle: int) -> Content:
     if stored.version < chunk.version:
         _, served_handle, served_version = moment[server].served
         was_served = (served_handle, served_version) == (handle, stored.version)
-        is_wrong = moment.violation and moment.violation.invariant == "NoStaleReads"
+        is_wrong = moment.violates("NoStaleReads")
         tone = "failed" if is_wrong and was_served else "pending"
         role = "stale, but served" if tone == "failed" else "stale"
     if has_diverged(moment, stored, handle):
