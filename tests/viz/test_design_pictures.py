@@ -29,7 +29,8 @@ def listed(chapter: str) -> tuple[list[Counterexample], Scene]:
         if cell["cell_type"] != "code" or source.startswith("%"):
             continue
         for statement in map(ast.unparse, ast.parse(source).body):
-            if statement.startswith(("from lessons", "designs = ")):
+            is_argument = f"wrong_designs({statement.split()[0]}," in source
+            if statement.startswith("from lessons") or is_argument:
                 exec(statement, names)
             elif statement.startswith("wrong_designs("):
                 names["wrong_designs"] = lambda designs, **view: (designs, view)
@@ -227,8 +228,9 @@ def test_the_picture_makes_no_false_claim(
 @pytest.mark.parametrize(
     ("design", "step"),
     [
-        (LEASE_COUNTEREXAMPLES[2], "Alice now has a clock that runs at 0.92 times"),
+        (LEASE_COUNTEREXAMPLES[2], "Alice has a clock that runs at 0.92 times"),
         (raft.MINIMAL_COUNTEREXAMPLES[1], "Alice can reach both sides of a new"),
+        (raft.MINIMAL_COUNTEREXAMPLES[1], "s: all links work again."),
     ],
 )
 def test_the_steps_before_the_failure_are_sentences(

@@ -108,7 +108,8 @@ def _steps(trace: Trace, style: Style) -> list[Mark]:
         is_fault = isinstance(event, Faulted) and not event.is_request
         if is_fault or isinstance(event, Returned):
             actor = event.node.title() if event.node in PEOPLE else event.node
-            text = f"At {event.time:.3f} s: {actor} {words.removesuffix('.')}."
+            sentence = f"{actor} {words}".strip().removesuffix(".")
+            text = f"At {event.time:.3f} s: {sentence}."
             marks.append(Mark(event.index, text))
     return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
 

@@ -12,16 +12,6 @@ from lessons.trace import Dropped, Faulted, Invoked, Noted, TraceEvent
 from lessons.viz.narration import Narrator
 
 MAX_OPERATION = 70  # Characters, which leaves room for the result.
-#: The braces name the fault's arguments.
-FAULT_WORDS = {
-    "heal": "all links work again",
-    "cut": "messages from {sender} no longer reach {to}",
-    "drop": "the message from {sender} to {to} is lost",
-    "delay": "the message from {sender} to {to} will arrive {seconds:g} s later",
-    "drift_clock": "has a clock that runs at {rate:g} times the true rate",
-    "slow_disk": "has a disk that takes {factor:g} times the normal time",
-    "corrupt_disk": "has a damaged byte at offset {offset} of {file}",
-}
 
 
 def in_words(value: object) -> str:
@@ -70,11 +60,6 @@ class LabNarrator(Narrator):
                 request = f"starts {_operation(args['operation'], ())}"
                 given = args.get("named")
                 return f"{request} ({in_words(given)})" if given else request
-            case Faulted(name="partition", args={"groups": groups}):
-                sides = " and ".join(map(_nested, groups))
-                return f"a partition cuts off {sides} from all other nodes"
-            case Faulted() if event.name in FAULT_WORDS:
-                return FAULT_WORDS[event.name].format_map(event.args)
             case Dropped(reason="down" | "partition" as reason):
                 cause = "it is down" if reason == "down" else "the link is cut"
                 lost = f"{self._message(event)} from {event.sender}"

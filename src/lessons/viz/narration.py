@@ -24,16 +24,22 @@ if TYPE_CHECKING:
 
 MAX_FIELDS = 3  # The maximum number of initial field values to list.
 
-#: What happens to the node that a fault hits. The braces name the fault's arguments.
-NODE_FAULTS = {
+#: What a fault does to its node or to the network. The braces name its arguments.
+FAULT_WORDS = {
     "crash": "crashes",
     "restart": "restarts",
     "pause": "is paused",
     "resume": "resumes",
     "isolate": "is cut off from all other nodes",
     "step_clock": "has its clock moved by {seconds:+g} s",
-    "drift_clock": "now has a clock that runs at {rate:g} times the true rate",
     "fail_sync": "will fail its next sync",
+    "heal": "all links work again",
+    "cut": "messages from {sender} no longer reach {to}",
+    "drop": "the message from {sender} to {to} is lost",
+    "delay": "the message from {sender} to {to} will arrive {seconds:g} s later",
+    "drift_clock": "has a clock that runs at {rate:g} times the true rate",
+    "slow_disk": "has a disk that takes {factor:g} times the normal time",
+    "corrupt_disk": "has a damaged byte at offset {offset} of {file}",
 }
 
 
@@ -92,8 +98,12 @@ class Narrator:
                 return f"calls {self._call(event)}"
             case Returned():
                 return self._answer(event)
-            case Faulted() if event.name in NODE_FAULTS:
-                return NODE_FAULTS[event.name].format_map(event.args)
+            case Faulted() if event.name in FAULT_WORDS:
+                return FAULT_WORDS[event.name].format_map(event.args)
+            case Faulted(name="partition", args={"groups": groups}):
+                listed = map(_group, groups)
+                sides = " and ".join(f"({it})" if ", " in it else it for it in listed)
+                return f"a partition cuts off {sides} from all other nodes"
             case Faulted(name="bridge", args={"left": left, "right": right}):
                 sides = f"{_group(left)} | {_group(right)}"
                 return f"can reach both sides of a new partition, {sides}"
