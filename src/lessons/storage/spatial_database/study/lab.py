@@ -137,19 +137,8 @@ class SpatialBoard(Board):
         title, close_up = self.close_up(detail)
         sketch.put(world.cx, world.cy, self._map(FlatView(WORLD), world.width, 5))
         sketch.put(detail.cx, detail.cy, close_up)
-        sketch.put(world.cx, world.cy, Space(world.width, world.height, key="world"))
         self._draw_tree(sketch)
-        east, north = _fractions(*self.centre)
-        shape = On(
-            knob(sideways=True),
-            "Query",
-            drag=ask("move"),
-            track=Track("world", "xy"),
-            value=(east, north),
-        )
-        sketch.put(
-            world.x + east * world.width, world.y + (1 - north) * world.height, shape
-        )
+        self._draw_query(sketch, world)
         sketch.pill("zoom", detail.x + 48, detail.y + 14, title, "muted")
         for column, (name, style) in enumerate(STYLES.items()):
             left = stage.width / 2 - 152 + 108 * column
@@ -165,6 +154,21 @@ class SpatialBoard(Board):
             self._summary(),
             tone,
         )
+
+    def _draw_query(self, sketch: Sketch, world: Rect) -> None:
+        """Let the reader drag the query, or click on the map to move it there."""
+        east, north = at = _fractions(*self.centre)
+        track = Track("world", "xy")
+        move = ask("move")
+        handle = On(knob(sideways=True), "Query", drag=move, track=track, value=at)
+        sketch.layer += 1
+        sketch.put(
+            world.x + east * world.width, world.y + (1 - north) * world.height, handle
+        )
+        sketch.layer -= 1
+        area = Space(world.width, world.height, key="world")
+        surface = On(area, "Move the query here", click=move, track=track, value=at)
+        sketch.put(world.cx, world.cy, surface)
 
     def _is_visited(self, box: tuple[float, float, float, float]) -> bool:
         return any(map(BBox(*box).intersects, self.windows))
