@@ -293,6 +293,14 @@ class Session:
         if isinstance(self.run, SimulationRun) and not self.next_step():
             self.run.tick(seconds)
 
+    def _step(self, data: Data) -> None:
+        """Take *Show me*'s next action if it is due, or else run to the next event."""
+        run = self._simulation()
+        if self.next_step():
+            self._take_step(data)
+        else:
+            run.step()
+
     # Challenges
 
     def _show(self, data: Data) -> None:
@@ -405,7 +413,7 @@ _HANDLERS: dict[str, Callable[[Session, Data], object]] = {
     "show_next": Session._take_step,
     "show_stop": lambda session, _: session._steps.clear(),
     "speed": Session._set_speed,
-    "step": lambda session, _: session._simulation().step(),
+    "step": Session._step,
     "undo": Session._undo,
     "verdict": Session._verdict,
 }

@@ -34,6 +34,7 @@ if TYPE_CHECKING:
 
 MAX_EVENTS = 400_000  # Bounds the memory of a run, and the work that a link can cause.
 PROGRESS_INTERVAL = 0.1  # Real seconds between progress reports.
+STEP_TIME = 0.25  # The real seconds of play that one press of Step stands for.
 NODE_NOTE = "(in an event of node "  # The simulator adds this to a node's exception.
 
 
@@ -160,14 +161,34 @@ class SimulationRun(Run):
             self._stop_at_breakpoints()
 
     def step(self) -> None:
-        """Run to the next instant at which something happens, and describe it."""
+        """Run to the next instant at which something visible happens, and say what."""
         self._require_running()
+        require_valid(self._next_event() < inf, "nothing happens until you act")
+        self.since_action += STEP_TIME
+        before = self.line.current.text
+        limit = self._next_event() + self.lab.ahead
+        while self._next_event() <= limit:
+            self.line.make_way()
+            traffic = self._run_instant()
+            if traffic and self.line.current.text == before:
+                self.line.show(self.view.tell(traffic[0], "new", Importance.ROUTINE))
+            if self.line.current.text != before or self.ending:
+                return
+        text = f"Time advances to {self.now:.3f} s, with nothing new to report."
+        self.line.show(Narration(text, "muted", Importance.ROUTINE))
+
+    def _run_instant(self) -> list[TraceEvent]:
+        """Run the next instant, and return the events of messages that are drawn."""
         count = len(self.events)
-        self.line.make_way()
-        while len(self.events) == count and not self.ending:
-            require_valid(self._next_event() < inf, "nothing happens until you act")
-            self._advance_to(self._next_event())
+        drawn = set(self.flights)
+        self._advance_to(self._next_event())
         self._stop_at_breakpoints()
+        return [
+            event
+            for event in self.events[count:]
+            if event.index in self.flights
+            or (isinstance(event, Delivered | Dropped) and event.sent in drawn)
+        ]
 
     def _next_event(self) -> float:
         """Return the time of the next event that a run can reach, or infinity."""
@@ -229,6 +250,8 @@ class SimulationRun(Run):
     def _narrate(self, event: TraceEvent) -> None:
         handler = self._handlers.follow(event)
         narration = self.view.observe(event)
+        if isinstance(event, Faulted) and not self.is_live:
+            self.line.make_way()  # Sentences do not age during a replay.
         if isinstance(event, Violated):
             self.line.show(Narration(self.ending, "failed", Importance.MAJOR))
         elif narration:

@@ -31,6 +31,7 @@ export class Demo {
 
   update({ showing, step }) {
     this.el.classList.toggle("is-shown", showing);
+    if (this.step && !step) this.lab.popup.close(); // Step has overtaken the pointer
     if (!step) this.step = null;
     else if (step !== this.step) this.perform(step);
   }

@@ -5,6 +5,7 @@ import { clamp, freshId, html, setAttribute, withArguments } from "./dom.js";
 const DRAG_THRESHOLD = 5; // pixels
 const ARROWS = { ArrowRight: [1, 0], ArrowUp: [0, 1], ArrowLeft: [-1, 0], ArrowDown: [0, -1] };
 const TURN = 2 * Math.PI;
+const MISSED = "It cannot go there. Drop it in a place that is outlined while you drag, or click it.";
 
 export const centreOf = ([x, y, width, height]) => [x + width / 2, y + height / 2];
 const contains = ([left, top, width, height], [x, y]) => x > left && x < left + width && y > top && y < top + height;
@@ -138,6 +139,7 @@ export class ShapeControl {
     this.lab.picture.translate(this.spec.parts, "");
     this.lab.picture.showTargets([]);
     const target = this.spec.drops?.find(({ rect }) => contains(rect, point));
-    this.lab.act(target?.command ?? { do: "release" });
+    const otherwise = this.spec.drag ? { do: "release" } : { do: "say", text: MISSED };
+    this.lab.act(target?.command ?? otherwise);
   }
 }

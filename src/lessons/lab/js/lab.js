@@ -114,7 +114,7 @@ export class Lab {
     this.opener = opener;
     this.hasActed = true;
     this.more.close();
-    if (this.display.showing && !["speed", "code", "option"].includes(command.do)) {
+    if (this.display.showing && !["speed", "code", "option", "step"].includes(command.do)) {
       this.demo.step = null;
       this.queue.push({ do: "show_stop" });
     }

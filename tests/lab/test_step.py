@@ -1,0 +1,34 @@
+"""Step alone takes a reader through every demonstration, one sentence at a time."""
+
+import pytest
+
+from lessons.lab import Lab, Session, do, find
+from lessons.lab.registry import chapters
+from tests.effort import LONG
+from tests.lab.playing import play
+
+MAIN = ["agreement/raft", "replication/crdts"]
+TIMED = [name for name in chapters() if isinstance(find(name), Lab)]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("name", TIMED if LONG else MAIN)
+def test_steps_complete_every_demonstration(name: str) -> None:
+    session = Session(find(name))
+    for number in range(1, len(session.lab.challenges) + 1):
+        play(session, do("challenge", number=number), do("show"))
+        for _ in range(2000):
+            session.perform(do("step"))
+            if session.run.solved:
+                break
+        assert session.run.solved, number
+
+
+def test_every_step_changes_the_sentence() -> None:
+    session = Session(find("agreement/raft"))
+    for action in (session.run.view.write(), do("crash", node="n1")):
+        session.perform(action)
+        for _ in range(40):
+            before = session.run.line.current.text
+            session.perform(do("step"))
+            assert session.run.line.current.text != before
