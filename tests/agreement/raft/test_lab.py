@@ -9,7 +9,7 @@ import pytest
 
 from lessons.agreement.raft.server import Role
 from lessons.agreement.raft.study.lab import DESIGNS, LAB, raft_lab
-from lessons.lab import Session, ask, do, setting
+from lessons.lab import Command, Session, ask, do, setting
 from lessons.node import DiskFull
 from lessons.sim import Simulation
 from tests.lab.playing import play, wander
@@ -101,8 +101,8 @@ def test_a_write_plays_out_in_about_two_seconds() -> None:
 def test_after_a_failover_a_write_follows_a_redirect_to_the_new_leader() -> None:
     session = Session(LAB)
     play(session, do("crash", node="n1"), ask("time_out", client="n4"), 4)
-    told = play(session, session.run.view.write(), 0.75)["story"]["text"]
-    assert told == "n2 refuses, because it is not the leader: try n4."
+    refusal = told(session, session.run.view.write(), 0.75)
+    assert refusal == "n2 refuses, because it is not the leader: try n4."
     assert "z=3 committed" in play(session, 4)["alt"]
 
 
@@ -182,3 +182,45 @@ def test_the_stored_run_is_small() -> None:
 def test_an_empty_cluster_is_rejected() -> None:
     with pytest.raises(ValueError, match="servers is 0"):
         raft_lab(servers=0)
+
+
+def told(session: Session, *steps: Command | float) -> str:
+    return str(play(session, *steps)["story"]["text"])
+
+
+def test_a_restarted_leader_is_not_a_second_leader() -> None:
+    session = Session(LAB)
+    session.choose(1)
+    display = play(session, do("crash", node="n1"), 8, do("restart", node="n1"))
+    assert not display["solved"]
+    assert "n1: follower" in display["alt"]
+
+
+def test_a_forced_timeout_is_announced_before_any_time_passes() -> None:
+    assert "n4's election timer" in told(Session(LAB), ask("time_out", client="n4"))
+
+
+def test_the_erasure_of_a_write_is_told() -> None:
+    session = Session(LAB)
+    session.choose(2)
+    play(session, session.run.view.cut_off("n1"), WRITE, 10, do("heal"))
+    assert any("discards z=3" in told(session, 0.25) for _ in range(12))
+
+
+def test_a_write_to_a_crashed_server_is_explained() -> None:
+    assert "n1 is down" in told(Session(LAB), do("crash", node="n1"), WRITE)
+
+
+def test_electing_the_wrong_server_earns_advice() -> None:
+    session = Session(LAB)
+    session.choose(3)
+    assert "Start again" in play(session, ask("time_out", client="n2"), 3)["advice"]
+
+
+def test_the_remedy_opens_with_the_last_action_and_not_an_old_election() -> None:
+    session = Session(LAB)
+    session.choose(4)
+    stand = ask("time_out", client="n5")
+    play(session, ask("time_out", client="n1"), 5, session.run.view.cut_off("n1"))
+    play(session, do("restart", node="n5"), 1, stand, 3, stand, 3)
+    assert told(session, do("compare")).startswith("n5")

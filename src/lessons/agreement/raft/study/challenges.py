@@ -50,6 +50,13 @@ STALE_CANDIDATE = Challenge(
     explanation="It cannot win. A committed write is on a majority, so any three "
     "voters include one that has it, and that one refuses an older log.",
     goal=lambda view: view.story.outdated,
+    near_misses=[
+        (
+            lambda view: view.story.leaders,
+            "This leader had z=3, and passes it on. Start again, and time out the "
+            "server with the shortest log.",
+        )
+    ],
     solution=[Step("Click n4, and time it out.", ask("time_out", client="n4"))],
     parameters={"election_timers": False},
     setup=OPENING

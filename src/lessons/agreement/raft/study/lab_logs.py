@@ -74,7 +74,7 @@ class LogTable:
         sketch.text(f"row {name}", left, y, name, "bold start", 14)
         if not server.up:
             sketch.text(f"row {name} down", left + 33, y, "✕", "failed")
-        elif server.role.value == "leader":
+        elif self.story.role_of(server) == "leader":
             sketch.path(f"row {name} crown", SMALL_CROWN, "head new", (left + 33, y))
         height = self.row - 3 if self.is_compact else 40
         for index in self.indexes:

@@ -60,11 +60,19 @@ class Story:
         self.erased_write = False
         self.outdated: set[str] = set()
         self.bubbles: dict[str, Bubble] = {}
+        self._restarting: set[str] = set()
+
+    def role_of(self, server: NodeState) -> str:
+        """Return a server's role, or "crashed"."""
+        if not server.up:
+            return "crashed"
+        # Until its first sync, a restarted server's fields are those of its last life.
+        return "follower" if server.name in self._restarting else str(server.role.value)
 
     @property
     def leaders(self) -> list[NodeState]:
         """The running servers that act as leaders, from the latest term down."""
-        leading = [s for s in self.moment.servers if s.up and s.role.value == "leader"]
+        leading = [s for s in self.moment.servers if self.role_of(s) == "leader"]
         return sorted(leading, key=lambda server: -server.term)
 
     def copies(self, index: int, term: int) -> int:
@@ -80,9 +88,12 @@ class Story:
     def observe(self, event: TraceEvent) -> Narration | None:
         """Take note of an event, and explain it if it matters."""
         is_server = event.node not in self.run.world.clients
+        if isinstance(event, Changed):
+            self._restarting.discard(event.node)
         match event:
             case Changed() if is_server and event.before:
-                told = [self._commit(event), self._log(event), self._role(event)]
+                # Of equally important sentences, the last is told.
+                told = [self._commit(event), self._role(event), self._log(event)]
                 sentences = filter(None, reversed(told))
                 return max(sentences, key=lambda s: s.importance, default=None)
             case Sent():
@@ -192,6 +203,9 @@ class Story:
         asked = None if sent.answers is None else self.run.events[sent.answers]
         request = asked.message if isinstance(asked, Sent) else None
         match type(message).__name__:
+            case "Propose" if not self.moment[sent.to].up:
+                text = f"Alice sends {message.command} in vain: {sent.to} is down."
+                return Narration(text, "pending")
             case "Propose":
                 return Narration(f"Alice asks {sent.to} to write {message.command}.")
             case "NotLeader":
@@ -229,7 +243,8 @@ class Story:
         else:
             chosen = voter.voted_for or voter.leader
             short = f"I chose {'myself' if chosen == voter.name else chosen}"
-            reason = f"it has already chosen {chosen} in term {sent.message.term}"
+            whom = "itself" if chosen == voter.name else chosen
+            reason = f"it has already chosen {whom} in term {sent.message.term}"
         self._speak(sent, "no vote:", short, "failed")
         text = f"{voter.name} refuses to vote for {sent.to}, because {reason}."
         return Narration(text, "failed", NORMAL, code)
@@ -272,7 +287,10 @@ class Story:
                 if self.moment[name].role.value == "leader":
                     effect = "Its heartbeats stop"
                 text = f"{name} crashes. {effect}. Click it to restart it."
+            case "ask", {"operation": "time_out", "client": server}:
+                return Narration(f"{server}'s election timer expires.", "pending")
             case "restart", _ if is_server:
+                self._restarting.add(name)
                 text = (
                     f"{name} restarts with the log from its disk. A leader must tell "
                     "it which entries are committed."

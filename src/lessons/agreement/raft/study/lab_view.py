@@ -147,7 +147,7 @@ class RaftView(SimulationView):
         buttons = []
         if server.up and self.is_minimal:
             buttons.append(Button("Write here", ask("write", name, client="alice")))
-        if server.up and server.role.value != "leader":
+        if server.up and self.story.role_of(server) != "leader":
             buttons.append(Button("Time out now", ask("time_out", client=name)))
         process = "crash" if server.up else "restart"
         buttons.append(Button(process.capitalize(), do(process, node=name)))
@@ -265,7 +265,7 @@ class ClusterPicture:
         name = server.name
         x, y = self.positions[name]
         radius = self.radius
-        role = server.role.value if server.up else "crashed"
+        role = self.view.story.role_of(server)
         tone = ROLE_TONES.get(role, "")
         sketch.circle(f"{name} disc", x, y, radius + 3, "paper")
         if role == "leader":
