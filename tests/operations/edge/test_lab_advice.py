@@ -2,8 +2,11 @@
 
 import pytest
 
-from lessons.lab import Stage
-from lessons.operations.edge.study.lab import CHALLENGES, DESIGNS, LinkBoard
+from lessons.lab import Session, Stage, ask, setting
+from lessons.operations.edge.study.lab import CHALLENGES, DESIGNS, LAB, LinkBoard
+from tests.lab.playing import play
+
+FAULTY = "QoS 2, restarting from PUBLISH"
 
 
 @pytest.mark.parametrize(
@@ -35,3 +38,44 @@ def test_only_a_broken_promise_is_a_violation(
     picture = board.draw(Stage())
     assert (picture.tone != "failed") == is_allowed
     assert ("allows" in picture.alt) == is_allowed
+
+
+@pytest.mark.parametrize("design", list(DESIGNS)[1:])
+def test_an_outage_moves_no_row(design: str) -> None:
+    session = Session(LAB)
+    session.choose(2)
+    before = play(session, setting("design", design))["controls"]
+    for _ in range(2):
+        after = play(session, ask("cut", len(before)))["controls"]
+        assert all(after[key]["rect"] == before[key]["rect"] for key in before)
+        before = after
+
+
+@pytest.mark.parametrize(("number", "packet"), [(1, 4), (2, 3)])
+def test_the_faulty_sensor_solves_no_other_challenge(number: int, packet: int) -> None:
+    session = Session(LAB)
+    session.choose(number)
+    assert not play(session, setting("design", FAULTY), ask("cut", packet))["solved"]
+
+
+@pytest.mark.parametrize(
+    ("design", "cuts", "phrase"),
+    [
+        ("QoS 0", [2], "never retransmits"),
+        ("QoS 1", [1], "for the first time"),
+        ("QoS 1", [1, 2], "PUBLISH is lost again"),
+        ("QoS 1", [2, 4], "copy 3"),
+        ("QoS 2", [2, 3], "already holds"),
+        ("QoS 2", [3], "kept the reading"),
+        (FAULTY, [], "only after an outage"),
+        (FAULTY, [3], "already holds"),
+        (FAULTY, [4, 6], "first outage"),
+    ],
+)
+def test_the_caption_explains_the_last_outage(
+    design: str, cuts: list[int], phrase: str
+) -> None:
+    board = LinkBoard(design=DESIGNS[design])
+    for packet in cuts:
+        board.ask_cut(packet)
+    assert phrase in board.draw(Stage()).caption

@@ -39,7 +39,6 @@ class Transmission(NamedTuple):
     time: float
     sender: str
     kind: str
-    connection: int
     stored: str
 
 
@@ -71,8 +70,7 @@ class LinkBoard(Board):
         """Lose or restore the packet with this number, and forget any later losses."""
         self.refusal = ""
         if packet > len(self.packets):
-            self.refusal = f"This exchange ends before packet {packet}."
-            return
+            return  # The click is being replayed on a design with fewer packets.
         time = self.packets[packet - 1].time
         earlier = [cut for cut in self.cuts if cut < time]
         if len(earlier) == MAX_CUTS:
@@ -100,13 +98,7 @@ class LinkBoard(Board):
                 replay.run(sent.time + 0.001)
                 stored = _stored(replay.node(sent.node))
                 self.packets.append(
-                    Transmission(
-                        sent.time,
-                        sent.node,
-                        segment.packet.kind,
-                        segment.connection,
-                        stored,
-                    )
+                    Transmission(sent.time, sent.node, segment.packet.kind, stored)
                 )
 
     def invariants(self) -> dict[str, bool]:
@@ -137,22 +129,45 @@ class LinkBoard(Board):
 
     def _summary(self) -> str:
         if not self.cuts:
+            if self.qos == 0:
+                return "PUBLISH arrives. QoS 0 expects no reply, and never retransmits."
+            if self.device is RestartsExchange:
+                return "No packet is lost, and the fault shows only after an outage."
             return f"No packet is lost, so QoS {self.qos} has nothing to retransmit."
-        lost, *later = (each for each in self.packets if each.time >= self.cuts[-1])
+        *earlier, lost = (each.kind for each in self.packets if each.time in self.cuts)
+        later = [each.kind for each in self.packets if each.time > self.cuts[-1]]
         if not later:
-            return f"{lost.kind} is lost, and the sensor has no copy to send again."
-        text = (
-            f"{lost.kind} is lost, so the sensor reconnects and sends {later[0].kind}."
+            return f"{lost} is lost, and the sensor has no copy to send again."
+        again = " again" if lost in earlier else ""
+        return (
+            f"{lost} is lost{again}, so the sensor reconnects and sends {later[0]}. "
+            f"{self._reception(later[0])}"
         )
+
+    def _reception(self, resent: str) -> str:
+        """Say what the cloud does with the first packet after the last outage."""
+        replies = [
+            each.kind
+            for each in self.packets
+            if each.sender == "cloud" and each.time <= self.cuts[-1]
+        ]
+        if not replies:
+            return "The cloud sees the reading for the first time."
+        is_holding = replies[-1] == "PUBREC"
+        if resent == "PUBREL" and is_holding:
+            return "The cloud has kept the reading on disk, and delivers it."
+        if resent == "PUBREL":
+            return "The cloud holds nothing to deliver, and only replies."
+        if not is_holding:
+            return f"With no record of the id, the cloud delivers copy {self.copies}."
         if self.copies > 1:
-            return (
-                f"{text} With no record of the id, the cloud has delivered a duplicate."
-            )
-        if lost.kind == "PUBREC":
-            return f"{text} The cloud already holds that id, and keeps one copy."
-        if lost.kind == "PUBCOMP":
-            return f"{text} The cloud holds nothing to deliver, and only replies."
-        return f"{text} The exchange continues from the sessions on disk."
+            return "The duplicate comes from the first outage."
+        return "The cloud already holds that id, and keeps one copy."
+
+    def _rows(self) -> int:
+        """Count the rows of the longest exchange, so that an outage moves none."""
+        repeated = 4 if self.device is RestartsExchange else 2  # Packets per outage.
+        return max(len(self.packets), 4 + MAX_CUTS * repeated)
 
     def draw(self, stage: Stage) -> Picture:
         sketch = Sketch(stage.width, stage.height)
@@ -162,23 +177,9 @@ class LinkBoard(Board):
             sketch.put(x, 18, card(f"{name.title()}'s disk", 120, 30))
             sketch.line(name, (x, 34), (x, stage.height - 34))
         sketch.layer = 1
-        pitch = min(
-            84, (stage.height - 76) / (len(self.packets) + len(self.cuts) / 2 or 1)
-        )
-        y = 38 + pitch / 2
-        for number, packet in enumerate(self.packets, start=1):
-            self._draw_packet(sketch, number, ends, y)
-            if packet.time in self.cuts:
-                label = f"connection {packet.connection} breaks"
-                sketch.text(
-                    f"break {number}",
-                    stage.width / 2,
-                    y + 0.75 * pitch,
-                    label,
-                    "failed",
-                )
-                y += pitch / 2
-            y += pitch
+        pitch = (stage.height - 76) / self._rows()
+        for row in range(len(self.packets)):
+            self._draw_packet(sketch, row + 1, ends, 38 + (row + 0.5) * pitch)
         tone = self._tone()
         result = f"Copies delivered: {self.copies}"
         if tone == "pending":
@@ -198,7 +199,10 @@ class LinkBoard(Board):
         is_lost = packet.time in self.cuts
         start = ends[packet.sender]
         middle = sketch.width / 2
+        side = -45 if packet.sender == "sensor" else 45
         if is_lost:
+            opposite = sketch.width - start - side
+            sketch.text(f"break {number}", opposite, y, "link breaks", "failed")
             sketch.line(
                 f"packet {number}", (start, y), (middle, y), "line failed dashed"
             )
@@ -206,7 +210,6 @@ class LinkBoard(Board):
             arrow(
                 sketch, f"packet {number}", (start, y), (sketch.width - start, y), "new"
             )
-        side = -45 if packet.sender == "sensor" else 45
         tone = "pending"
         if packet.stored.startswith("delivered"):
             tone = "ok" if packet.stored == "delivered 1" else self._tone()
@@ -227,7 +230,7 @@ class LinkBoard(Board):
 
 
 def _lost_first_release(board: LinkBoard) -> bool:
-    releases = (each.time for each in board.packets if each.kind == "PUBREL")
+    releases = (each.time for each in board.packets if each.stored == "only the id")
     return next(releases, None) in board.cuts
 
 
@@ -238,7 +241,7 @@ CHALLENGES = (
         hint="Which loss hides from the sensor that the cloud has the reading?",
         explanation="The sensor cannot tell a lost PUBACK from a lost PUBLISH, so it "
         "must send again. QoS 1 allows such duplicates.",
-        goal=lambda board: board.copies > 1,
+        goal=lambda board: board.qos == 1 and board.copies > 1,
         near_misses=[
             (
                 lambda board: board.qos != 1,
@@ -267,6 +270,10 @@ CHALLENGES = (
             (
                 lambda board: board.qos != 2,
                 "Only at QoS 2 does the cloud hold a reading back.",
+            ),
+            (
+                lambda board: board.device is RestartsExchange,
+                "The faulty sensor keeps its copy to the end. Choose QoS 2.",
             ),
             (
                 lambda board: board.cuts,
