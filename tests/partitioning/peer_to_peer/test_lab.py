@@ -1,7 +1,10 @@
 """What the lab says after each action."""
 
-from lessons.lab import Stage
-from lessons.partitioning.peer_to_peer.study.lab import LookupBoard
+import pytest
+
+from lessons.lab import Command, Session, Stage, ask
+from lessons.partitioning.peer_to_peer.study.lab import LAB, LookupBoard
+from tests.lab.playing import play
 
 
 def test_the_caption_names_the_latest_crash_or_republication() -> None:
@@ -17,3 +20,30 @@ def test_the_picture_shows_the_requests_to_eve() -> None:
     board = LookupBoard()
     board.ask_sybils(2)
     assert "Eve gets requests 2, 3" in board.draw(Stage(1000, 490)).alt
+
+
+@pytest.mark.parametrize(
+    ("actions", "start"),
+    [
+        ([ask("move", 7)], "The key is now 1000."),
+        ([ask("wait"), ask("move", 15)], "The key is now 0000."),
+        ([ask("crash", "ned"), ask("crash", "ned")], "Ned's crash is undone."),
+        ([ask("search", "ned")], "Ned stores a replica"),
+        ([ask("sybils", 3)], "Eve has 3 peers. Ann asks Fay, Pam, Eve, Eve,"),
+        ([ask("crash", "ned"), ask("wait")], "Hour 1 passes."),
+    ],
+)
+def test_the_caption_begins_with_the_latest_action(
+    actions: list[Command], start: str
+) -> None:
+    assert play(Session(LAB), *actions)["story"]["text"].startswith(start)
+
+
+@pytest.mark.parametrize(
+    ("number", "action", "phrase"),
+    [(2, ask("sybils", 2), "Eve"), (3, ask("crash", "ned"), "crash")],
+)
+def test_advice_names_the_obstacle(number: int, action: Command, phrase: str) -> None:
+    session = Session(LAB)
+    session.choose(number)
+    assert phrase in play(session, action)["advice"]

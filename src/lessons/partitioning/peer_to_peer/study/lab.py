@@ -35,41 +35,51 @@ class LookupBoard(Board):
 
     def __init__(self, seed: int | str = 1) -> None:
         self.search = Search(Plan())
+        self.news = ""  # A sentence about the latest change.
 
     @property
     def plan(self) -> Plan:
         """The reader's choices."""
         return self.search.plan
 
-    def _change(self, **changes: Any) -> None:
+    def _change(self, news: str, **changes: Any) -> None:
         plan = replace(self.plan, **changes)
         if plan.searcher in plan.churn:
             raise ValueError("the searching peer must run, so search from another")
         self.search = Search(plan)
+        self.news = news
 
     def ask_move(self, height: float) -> None:
         """Give the song the identifier that is this many rows above the last."""
-        self._change(slot=max(0, SLOTS - 1 - round(height)))
+        slot = max(0, SLOTS - 1 - round(height))
+        self._change(f"The key is now {slot:04b}.", slot=slot)
 
     def ask_search(self, peer: str) -> None:
         """Search from this peer."""
-        self._change(searcher=peer)
+        self._change("", searcher=peer)
 
     def ask_crash(self, peer: str) -> None:
         """Crash a peer, or take its crash back."""
         churn = self.plan.churn
-        others = tuple(step for step in churn if step != peer)
-        self._change(churn=others if peer in churn else (*churn, peer))
+        if peer in churn:
+            others = tuple(step for step in churn if step != peer)
+            self._change(f"{peer.title()}'s crash is undone.", churn=others)
+        else:
+            self._change(f"{peer.title()} has crashed.", churn=(*churn, peer))
 
     def ask_wait(self) -> None:
         """Let every peer refresh its buckets and republish its values."""
-        if self.plan.churn.count(HOUR) == len(NAMES):
+        hour = self.plan.churn.count(HOUR) + 1
+        if hour > len(NAMES):
             raise ValueError(f"the lab runs for {len(NAMES)} hours, so start again")
-        self._change(churn=(*self.plan.churn, HOUR))
+        self._change(f"Hour {hour} passes.", churn=(*self.plan.churn, HOUR))
+        if self.search.holders:
+            self.news = f"The song was republished in hour {hour}."
 
     def ask_sybils(self, count: int) -> None:
         """Give an attacker this many peers next to the key."""
-        self._change(sybils=count)
+        peers = "1 peer" if count == 1 else f"{count} peers"
+        self._change(f"Eve has {peers}.", sybils=count)
 
     def controls(self) -> list[Button | Slider]:
         return [
@@ -85,32 +95,21 @@ class LookupBoard(Board):
     def draw(self, stage: Stage) -> Picture:
         sketch = SearchPicture(self.search, stage).draw()
         alt = f"Distances to the key. {'. '.join(sketch.phrases)}."
-        return Picture(
-            sketch, alt, self._explain(), "ok" if self.search.found else "failed"
-        )
-
-    def _explain(self) -> str:
-        churn = self.plan.churn
-        if churn and churn[-1] != HOUR:
-            return f"{churn[-1].title()} has crashed. {self._outcome()}"
-        return self._outcome()
+        caption = f"{self.news} {self._outcome()}".strip()
+        return Picture(sketch, alt, caption, "ok" if self.search.found else "failed")
 
     def _outcome(self) -> str:
         search = self.search
         name = self.plan.searcher.title()
-        route = f"{name} asks {', '.join(map(str.title, search.replies)) or 'nobody'}"
+        asked = [peer.title() if peer in NAMES else "Eve" for peer in search.replies]
+        route = f"{name} asks {', '.join(asked) or 'nobody'}"
         holders = " and ".join(map(str.title, search.holders))
         if not search.holders:
             return f"{route}, in vain: no honest running peer has the song."
         if not search.found:
             return f"{route}, but no reply leads to {holders}."
-        if self.plan.churn[-1:] == (HOUR,):
-            return (
-                f"The song was republished in hour {self.plan.churn.count(HOUR)}, and "
-                f"is now on {holders}. {route}."
-            )
         if not search.replies:
-            return f"{name} is one of the two closest peers, and so has the song."
+            return f"{name} stores a replica of the song, and so asks nobody."
         if len(search.replies) == 1:
             return f"{route}, the contact closest to the key, and gets the song."
         return f"{route}, always the closest peer known, and gets the song."
@@ -144,9 +143,13 @@ CHALLENGES = (
         ),
         near_misses=[
             (
+                lambda board: board.plan.sybils,
+                "Eve has taken a replica. Set her peers to 0 for this challenge.",
+            ),
+            (
                 lambda board: not board.search.holders,
                 "Nobody is left to republish it. Undo, and wait between the crashes.",
-            )
+            ),
         ],
         solution=[
             Step("Crash Fay.", ask("crash", "fay")),
@@ -167,7 +170,11 @@ CHALLENGES = (
             and set(board.plan.churn) <= {HOUR}
         ),
         near_misses=[
-            (lambda board: board.plan.sybils > 2, "Eve can do it with fewer.")
+            (lambda board: board.plan.sybils > 2, "Eve can do it with fewer."),
+            (
+                lambda board: set(board.plan.churn) - {HOUR},
+                "No peer may crash. Click the crashed peer to take that back.",
+            ),
         ],
         solution=[Step("Give Eve two peers.", ask("sybils", 2))],
         setup=[],
