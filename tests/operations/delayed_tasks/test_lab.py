@@ -1,10 +1,13 @@
 """The lab gives the true reason for the result of an action."""
 
-from lessons.lab import Session, Stage
+import pytest
+
+from lessons.lab import Command, Session, Stage, ask
 from lessons.lab.stage import PHONE
 from lessons.operations.delayed_tasks.study.lab import LAB
 from lessons.operations.delayed_tasks.study.lab_board import QueueBoard
 from lessons.operations.delayed_tasks.study.minimal_scenarios import UnfencedServer
+from tests.lab.playing import play
 
 
 def test_a_server_that_ignores_tokens_is_not_said_to_check_one() -> None:
@@ -58,3 +61,21 @@ def test_the_queue_and_the_worker_both_show_their_token_on_a_phone() -> None:
     shown = repr(Session(LAB, PHONE).display())
     assert "'token #1'" in shown  # The worker's card.
     assert "'#1'" in shown  # The queue's card, on which it needs a line of its own.
+
+
+@pytest.mark.parametrize(
+    ("actions", "phrase"),
+    [
+        ([ask("wait")], "its lease expired"),
+        ([ask("wait")] * 2, "still ready: no worker has claimed it"),
+        ([ask("wait")] * 3, "13 s in all"),
+        ([ask("crash", "w2")], "held no task"),
+        ([ask("stall", "w2")], "cannot claim"),
+        ([ask("claim", "w1")], "Press Resume"),
+        ([ask("continue", "w1", "send")], "Press Resume"),
+        ([ask("stall", "w1"), ask("claim", "w1")], "still busy"),
+        ([ask("stall", "w1"), ask("continue", "w1", "fail")], "after a backoff"),
+    ],
+)
+def test_the_caption_gives_the_cause(actions: list[Command], phrase: str) -> None:
+    assert phrase in play(Session(LAB), *actions)["story"]["text"]

@@ -87,6 +87,7 @@ class QueueBoard(SteppedBoard):
         super().__init__(sim)
         sim.faults.ask(SHOP, "schedule", ["invoice-7", 0])
         self.advance(1)
+        self.waited = 0  # Seconds.
 
     @property
     def card(self) -> Card | None:
@@ -119,12 +120,18 @@ class QueueBoard(SteppedBoard):
         once = {"DeliveredOnce: Alice has at most one copy.": self.copies <= 1}
         return super().invariants() | once
 
+    def _refuse_if_stalled(self, worker: Name) -> bool:
+        is_stalled: bool = self.sim.state[worker].paused
+        if is_stalled:
+            self.tell(f"{worker} is stalled. Press Resume first.", "pending")
+        return is_stalled
+
     def ask_claim(self, worker: Name) -> None:
         """Let a worker ask for a task."""
-        if self.sim.state[worker].paused or self.token_of(worker):
-            self.tell(
-                f"{worker} can claim only while it is running and idle.", "pending"
-            )
+        if self._refuse_if_stalled(worker):
+            return
+        if self.token_of(worker):
+            self.tell(f"{worker} is still busy with its last claim.", "pending")
             return
         self.sim.faults.ask(worker, "claim")
         self.advance(STEP)
@@ -138,8 +145,10 @@ class QueueBoard(SteppedBoard):
     def ask_continue(self, worker: Name, order: Literal["send", "ack", "fail"]) -> None:
         """Let a worker send the email, acknowledge the task, or report a failure."""
         token = self.token_of(worker)
-        if self.sim.state[worker].paused or not token:
-            self.tell(f"{worker} must be running, and hold the task.", "pending")
+        if self._refuse_if_stalled(worker):
+            return
+        if not token:
+            self.tell(f"{worker} must claim the task first.", "pending")
             return
         card = self.card
         copies = self.copies
@@ -162,6 +171,11 @@ class QueueBoard(SteppedBoard):
         elif self.status == "done" and not copies:
             text = "The task is done, yet Alice has no invoice"
             self.tell(f"{text}: {worker} acknowledged it without sending.", "failed")
+        elif order == "fail":
+            sequel = "will be retried after a backoff"
+            if self.status == "dead":
+                sequel = "is dead: it has no attempts left"
+            self.tell(f"{worker} reports a failure, so the task {sequel}.", "pending")
         else:
             self.tell(
                 f"The server accepts token {token}, so the task is {self.status}."
@@ -169,8 +183,12 @@ class QueueBoard(SteppedBoard):
 
     def ask_crash(self, worker: Name) -> None:
         """Crash a worker, and restart it."""
+        was_idle = not self.token_of(worker)
         self.sim.faults.restart(worker)
         self.advance(STEP)
+        if was_idle:
+            self.tell(f"{worker} crashes and restarts. It held no task to lose.")
+            return
         record = f"The task is {self.status}."
         if self.status == "leased":
             record = "The server cannot tell, so the task stays leased for now."
@@ -185,7 +203,8 @@ class QueueBoard(SteppedBoard):
             self.tell(f"{worker} resumes, unaware of what has happened meanwhile.")
         else:
             self.sim.faults.pause(worker)
-            self.tell(f"{worker} stalls, so it cannot extend a lease.", "pending")
+            work = "extend a lease" if self.token_of(worker) else "claim a task"
+            self.tell(f"{worker} stalls, so it cannot {work}.", "pending")
         self.advance(STEP)
 
     def ask_wait(self, seconds: int = 4) -> None:
@@ -193,7 +212,9 @@ class QueueBoard(SteppedBoard):
         if not 1 <= seconds <= 4:
             raise ValueError(f"seconds is {seconds}: it must be from 1 to 4")
         before = self.card
+        previous = self.status
         self.advance(seconds)
+        self.waited += seconds
         lease = "its worker keeps extending the lease"
         if self.card == before:
             lease = "nobody is extending the lease, so it is running out"
@@ -207,8 +228,15 @@ class QueueBoard(SteppedBoard):
             "dead": "it has no attempts left",
             "deleted": "this server forgets a claimed task",
         }
-        status = self.status
-        self.tell(f"After {seconds} s, the task is {status}: {reasons[status]}.")
+        if previous == "leased":
+            reasons["scheduled"] = "its lease expired, and a backoff has begun"
+            reasons["ready"] = "its lease expired, so it can be claimed again"
+        elif previous == "ready":
+            reasons["ready"] = "no worker has claimed it"
+        status = f"still {previous}" if self.status == previous else self.status
+        total = f" ({self.waited} s in all)" if self.waited > seconds else ""
+        reason = reasons[self.status]
+        self.tell(f"After {seconds} s{total}, the task is {status}: {reason}.")
 
     def controls(self) -> list[Button | Slider]:
         return [
