@@ -22,3 +22,18 @@ def test_four_messages_update_both_weights(design: type[ShardedWorker]) -> None:
     assert not any(ring.waiting)
     assert [len(state.weights) for state in ring.states if state.step] == [1, 1, 0]
     assert ring.is_wrong() == (design is AveragingShardedWorker)
+
+
+def test_sending_when_nothing_is_left_is_explained() -> None:
+    board = AllReduceBoard()
+    board.ask_finish()
+    board.ask_finish()
+    assert "Nothing is left" in board.summary
+
+
+def test_a_boundary_that_stops_short_is_explained() -> None:
+    board = AllReduceBoard()
+    board.ask_cut(0, 20)
+    assert "at least" not in board.summary
+    board.ask_cut(0, 30)
+    assert "at least 4" in board.summary

@@ -65,6 +65,9 @@ class AllReduceBoard(Board):
 
     def ask_finish(self) -> None:
         """Deliver all the remaining chunks."""
+        if not any(self.ring.waiting):
+            self.summary = "Nothing is left to send: Start again repeats the step."
+            return
         self.ring = Ring(self.design, self.ring.cuts, list(self.ring.messages))
         self.summary = f"After {ROUNDS} rounds, every worker has every total."
         if self.ring.is_sharded:
@@ -79,6 +82,8 @@ class AllReduceBoard(Board):
             second = max(round(row), first + GAP)
         self.ring = Ring(self.design, [first, second], self.ring.sent)
         self.summary = "The shards have {}, {} and {} rows.".format(*self.ring.sizes)
+        if self.ring.cuts[boundary] != round(row):
+            self.summary += f" In this lab, w2 keeps at least {GAP}."
 
     def controls(self) -> list[Button | Slider]:
         return [Button("Send all", ask("finish"))]
@@ -153,8 +158,8 @@ CHALLENGES = (
     ),
     Challenge(
         "In sharded training, update the weight b while a is still 0.",
-        situation="Only w1 stores a, and only w2 stores b. The workers have gathered "
-        "both, and computed their sums.",
+        situation="The line is y = a + bx. Only w1 stores a, and only w2 stores b. "
+        "The workers have gathered both, and computed their sums.",
         hint="w2 needs the sum for b over all the rows. Follow it from w3.",
         explanation="An update needs only that weight's total, so one worker can own "
         "it. The next step's all-gather will carry the new b.",
