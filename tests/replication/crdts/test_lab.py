@@ -126,3 +126,22 @@ def test_a_merge_of_registers_shows_both_timestamps() -> None:
     register = setting("data", "LWW register", restart=True)
     display = play(session, register, alice("write", "Dinner"), 5)
     assert "(2, alice)" in str(display)  # The loser appears only in the merge.
+
+
+def test_replacing_a_lost_state_is_not_a_second_delivery() -> None:
+    session = Session(LAB)
+    session.choose(1)
+    assert not play(session, network("lose", 2), network("send_again"), 3)["solved"]
+    assert play(session, network("send_again"), 3)["solved"]
+
+
+def test_an_idle_merge_does_not_hide_a_simultaneous_change() -> None:
+    session = Session(LAB)
+    session.choose(1)
+    display = play(session, network("lose", 2), network("send_again"), do("step"))
+    assert "takes P A:5" in display["story"]["text"]
+
+
+def test_states_that_are_sent_offline_are_said_to_wait() -> None:
+    display = play(Session(LAB), GO_OFFLINE, network("send_again"))
+    assert "wait for a connection" in display["story"]["text"]

@@ -189,7 +189,8 @@ class ManualNetwork(Node):
 
     def ask_send_again(self) -> None:
         """Make both devices send their states, as periodic gossip would."""
-        self.note("Both devices send their states again.")
+        sequel = ", but these must wait for a connection" if self.offline else ""
+        self.note(f"Both devices send their states again{sequel}.")
         self.broadcast(SendAgain())
 
 

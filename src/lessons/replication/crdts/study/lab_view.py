@@ -113,13 +113,14 @@ class DevicesView(SimulationView):
 
     Attributes:
         merges: Each device's latest merge, with the most recent last.
-        repeated_merges: The number of merges that brought no new update.
+        repeated_merges: The number of Bob's merges that brought no new update.
     """
 
     def __init__(self, run: SimulationRun) -> None:
         super().__init__(run)
         self.merges: dict[str, list[Decision]] = {}
         self.repeated_merges = 0
+        self._changed_at: float | None = None  # When a merge last changed a state.
 
     @property
     def has_converged(self) -> bool:
@@ -173,8 +174,12 @@ class DevicesView(SimulationView):
             for row in rows[:2]
             if row.effect != "keep"
         ]
-        self.repeated_merges += "seen" not in event.after
+        self.repeated_merges += name == "bob" and "seen" not in event.after
+        importance = Importance.NORMAL
+        if not changes and event.time == self._changed_at:
+            importance = Importance.MINOR  # The other device's merge is told first.
         if changes:
+            self._changed_at = event.time
             text += f", and {'; and '.join(changes)}."
         elif "seen" in event.after:
             text += f", and keeps {'her' if name == 'alice' else 'his'} own value."
@@ -188,7 +193,7 @@ class DevicesView(SimulationView):
         if isinstance(value := self.moment[name].value, int) and value < 0:
             text += " No merge can keep the stock above zero."
         tone = "ok" if agree else "new"
-        return Narration(text, tone, Importance.NORMAL, self._code(name, "merge"))
+        return Narration(text, tone, importance, self._code(name, "merge"))
 
     def controls(self) -> list[Button | Slider]:
         if self.run.lab.small:
