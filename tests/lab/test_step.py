@@ -2,7 +2,7 @@
 
 import pytest
 
-from lessons.lab import Lab, Session, do, find
+from lessons.lab import Button, Lab, Session, do, find
 from lessons.lab.registry import chapters
 from tests.effort import LONG
 from tests.lab.playing import play
@@ -32,3 +32,17 @@ def test_every_step_changes_the_sentence() -> None:
             before = session.run.line.current.text
             session.perform(do("step"))
             assert session.run.line.current.text != before
+
+
+@pytest.mark.parametrize("name", TIMED)
+def test_a_request_is_acknowledged_before_any_time_passes(name: str) -> None:
+    lab = find(name)
+    silent = []
+    for control in Session(lab).run.view.controls():
+        if isinstance(control, Button) and control.command.to_json()["do"] == "ask":
+            session = Session(lab)
+            before = session.run.line.current.text
+            session.perform(control.command)
+            if session.run.line.current.text == before:
+                silent.append(control.text)
+    assert not silent

@@ -74,6 +74,9 @@ class FleetView(SimulationView):
                     self.reports[sent.node] = sent.message
             case Faulted() if not event.is_request:
                 return self._fault(event)
+            case Faulted(args={"operation": "publish"}):
+                text = "Alice sends her draft to the server."
+                return Narration(text, "new", Importance.MINOR)
             case Changed(node="config", before={"state": before}):
                 return self._gate(before)
             case Changed(after={"draft": rules}) if event.before:

@@ -70,7 +70,9 @@ class LinkBoard(Board):
         """Lose or restore the packet with this number, and forget any later losses."""
         self.refusal = ""
         if packet > len(self.packets):
-            return  # The click is being replayed on a design with fewer packets.
+            # A click may be replayed on a design with fewer packets.
+            self.refusal = f"There is no packet {packet} to lose. {self._summary()}"
+            return
         time = self.packets[packet - 1].time
         earlier = [cut for cut in self.cuts if cut < time]
         if len(earlier) == MAX_CUTS:
