@@ -289,7 +289,7 @@ def test_closed_pool_needs_no_workers() -> None:
 def test_changes_are_reported_once_and_in_order() -> None:
     pool = pool_of()
     first, second = submit(pool, "ab")
-    assert pool.changes() == [first, first, second]
+    assert pool.changes() == [first, second]
     done(pool)
     assert pool.changes() == [first, second]
     assert pool.changes() == []

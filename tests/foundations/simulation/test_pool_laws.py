@@ -218,3 +218,12 @@ def test_littles_law_holds_whenever_the_pool_is_empty(
             if record.began is not None
         )
         assert metrics.stayed == pytest.approx(direct)
+
+
+def test_a_job_that_changes_twice_in_one_call_is_reported_once() -> None:
+    pool: Dispatcher[str] = Dispatcher(size=1, capacity=1)
+    queued = pool.submit("queued", 0.0, timeout=1.0)
+    blocked = pool.submit("blocked", 0.0)
+    pool.changes()
+    pool.end(2.0)  # The timeout admits the blocked job, which is then cancelled.
+    assert pool.changes() == [queued, blocked]

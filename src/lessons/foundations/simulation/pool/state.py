@@ -33,7 +33,7 @@ class PoolState(Generic[J]):
         self.metrics = Metrics(now, now)
         self._active: dict[int, JobRecord[J]] = {}  # Admitted and not terminated.
         self._deadlines: SortedJobs[J] = SortedJobs(by_deadline)
-        self._changes: list[JobRecord[J]] = []
+        self._changes: dict[int, JobRecord[J]] = {}
         self._numbers = count(1)
         self._worker_numbers = count(1)
 
@@ -64,9 +64,12 @@ class PoolState(Generic[J]):
         return self._deadlines.first.deadline if self._deadlines else inf
 
     def changes(self) -> list[JobRecord[J]]:
-        """Return the records that have changed state since the last call, in order."""
-        changes, self._changes = self._changes, []
-        return changes
+        """Return the records that have changed state since the last call, in order.
+
+        Each appears once, because a record shows only its latest state.
+        """
+        changes, self._changes = self._changes, {}
+        return list(changes.values())
 
     def _stack(self, worker: int) -> list[JobRecord[J]]:
         """Return a worker's stack of jobs. Raises ValueError if it is empty."""
@@ -123,7 +126,7 @@ class PoolState(Generic[J]):
 
     def _set(self, record: JobRecord[J], status: Status) -> None:
         record.status = status
-        self._changes.append(record)
+        self._changes[record.number] = record
 
     def _pass_time(self, now: float) -> None:
         self.metrics.pass_time(
