@@ -233,6 +233,9 @@ def test_only_calls_that_bypass_the_simulator_are_refused(folder: Path) -> None:
         "from lessons.projects.kv.consensus import Raft",
         "from lessons.node import Node, Deduplicator",
         "import lessons",
+        "import lessons.node; RaftServer = lessons.agreement.raft.RaftServer",
+        "import lessons.node as given; given.Deduplicator",
+        "from lessons import node; node.Deduplicator()",
         "import importlib; importlib.import_module('lessons.storage.storage_engine')",
     ],
 )
@@ -245,6 +248,15 @@ def test_the_books_implementations_cannot_be_imported(
     assert check() == 2
     error = capsys.readouterr().err
     assert f"{file}, line 1: " in error and "is the book's own code" in error
+
+
+def test_what_is_given_can_be_used_by_its_full_name(folder: Path) -> None:
+    (folder / "solution.py").write_text(
+        "import lessons.node, lessons.projects.raft.messages\n"
+        "tests = [lessons.node.Node]\n"
+        "tests.append(lessons.projects.raft.messages.Entry)\n"
+    )
+    assert list(misuses(folder / "solution.py")) == []
 
 
 @pytest.mark.parametrize("name", NAMES)

@@ -52,9 +52,31 @@ def misuses(path: Path) -> Iterator[str]:
         for line, problem in _calls(nodes):
             yield f"{place}, line {line}: {problem}"
         for line, _, name in _imports(nodes):
-            if BOOK.match(name) and not GIVEN.match(name):
+            if _is_withheld(name):
                 yield f"{place}, line {line}: {name} {NOT_GIVEN}"
             files += [each for each in _sources(path.parent, name) if each not in files]
+        for line, name in _attributes(nodes):
+            if _is_withheld(name):
+                yield f"{place}, line {line}: {name} {NOT_GIVEN}"
+
+
+def _is_withheld(name: str) -> bool:
+    return bool(BOOK.match(name) and not GIVEN.match(name))
+
+
+def _attributes(nodes: list[ast.AST]) -> Iterator[tuple[int, str]]:
+    """Yield the line and the full name of what is reached through a given import."""
+    bound = {}
+    for _, local, name in _imports(nodes):
+        if GIVEN.match(name):
+            first = local.partition(".")[0]  # "import a.b" binds all of a.
+            bound[first] = name if first == local else first
+    attributes = [node for node in nodes if isinstance(node, ast.Attribute)]
+    prefixes = {node.value for node in attributes}
+    for node in attributes:
+        first, _, rest = ast.unparse(node).partition(".")
+        if first in bound and node not in prefixes and "(" not in rest:
+            yield node.lineno, f"{bound[first]}.{rest}"
 
 
 def _sources(folder: Path, name: str) -> list[Path]:
