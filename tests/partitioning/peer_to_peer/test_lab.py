@@ -20,7 +20,7 @@ def test_the_caption_names_the_latest_crash_or_republication() -> None:
 def test_the_picture_shows_the_requests_to_eve() -> None:
     board = LookupBoard()
     board.ask_sybils(2)
-    assert "Request 3 to Eve: no song" in board.draw(Stage(1000, 490)).alt
+    assert "Request 3 to Eve 2: no song" in board.draw(Stage(1000, 490)).alt
 
 
 def test_only_a_reply_narrows_the_search() -> None:
@@ -38,7 +38,7 @@ def test_only_a_reply_narrows_the_search() -> None:
         ([ask("search", "ned")], "Ned stores a replica"),
         (
             [ask("sybils", 3)],
-            "Eve has 3 peers from the start. Ann asks Fay, Pam, Eve, Eve,",
+            "Eve has 3 peers from the start. Ann asks Fay, Pam, Eve 1, Eve 2,",
         ),
         ([ask("crash", "ned"), ask("wait")], "Hour 1 passes."),
     ],
@@ -57,3 +57,9 @@ def test_advice_names_the_obstacle(number: int, action: Command, phrase: str) ->
     session = Session(LAB)
     session.choose(number)
     assert phrase in play(session, action)["advice"]
+
+
+def test_the_picture_shows_whether_the_searcher_has_the_song() -> None:
+    session = Session(LAB)
+    assert "Ann: ✓ song" in play(session)["alt"]
+    assert "Ann: ✕ no song" in play(session, ask("crash", "ned"))["alt"]

@@ -25,7 +25,7 @@ CHALLENGES = (
         setup=[],
     ),
     Challenge(
-        "Pay Carol with the money that Bob has already received.",
+        "Make Alice pay Carol with the money that she has paid to Bob.",
         situation="Bob has seen two confirmations, and has delivered the car.",
         hint="Alice's output is spent in a1. Start a branch before that block.",
         explanation="No rule was broken. However, you had to outpace all other "
@@ -49,9 +49,13 @@ CHALLENGES = (
         goal=lambda board: "a1" not in board.chain and board.balance("bob"),
         near_misses=[
             (
+                lambda board: board.balance("carol"),
+                "This chain spends the output on Carol, so it cannot pay Bob. Undo.",
+            ),
+            (
                 lambda board: "a1" not in board.chain,
                 "Bob's payment is not in the new chain yet.",
-            )
+            ),
         ],
         solution=[_mine("b1", "pay Bob")],
         setup=[("mine", ["a0", "pay Bob"]), ("mine", ["a0", "empty"])],

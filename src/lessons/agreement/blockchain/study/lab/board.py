@@ -5,6 +5,7 @@ from __future__ import annotations
 from lessons.agreement.blockchain.study.lab.view import (
     BRANCHES,
     CONTENTS,
+    FUNDS,
     MAX_HEIGHT,
     ChainPicture,
     split,
@@ -75,6 +76,12 @@ class ChainBoard(Board):
             )
         return f"{branch}{height + 1}"
 
+    def _spender(self, name: str) -> str:
+        """Return the block with a payment, if any, in the chain that ends here."""
+        while name and not CONTENTS.get(self.contents[name]):
+            name = self.parents.get(name, "")
+        return name
+
     def ask_mine(self, parent: str = "a0", content: str = "empty") -> None:
         """Mine a child of a block, and offer it to Bob's node."""
         if parent not in self.hashes:
@@ -86,7 +93,10 @@ class ChainBoard(Board):
         try:
             self.tree.add(block)
         except ValueError as error:
-            self.caption = f"{mined} Bob rejects the block all the same: {error}."
+            reason = str(error)
+            if CONTENTS[content] and (spender := self._spender(parent)):
+                reason = f"{spender} has already spent the same output of {FUNDS}"
+            self.caption = f"{mined} Bob rejects the block: {reason}."
             self.tone = "failed"
             return
         self.hashes[name] = digest(block)

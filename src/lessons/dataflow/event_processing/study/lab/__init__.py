@@ -14,7 +14,7 @@ from lessons.dataflow.event_processing.study.lab.view import PipelineView
 from lessons.lab import Challenge, Choice, Lab, Step, ask
 from lessons.sim import script
 
-POLICIES = ("reject", "drop newest", "drop oldest")
+POLICIES = {f"{it} when full": it for it in ("reject", "drop newest", "drop oldest")}
 # Seconds.
 PERSISTENCE = 8.0
 OUTAGE_START = 14.0
@@ -45,12 +45,12 @@ BACKPRESSURE = Challenge(
     hint="Slow the sink down, and watch in which order the queues fill.",
     explanation="The sink withheld credit, so the transform stopped reading. The "
     "excess is shed at the entrance, before any work is spent on it.",
-    goal=lambda view: view.moment["server"].shed and view.moment["client"].rate <= LOAD,
+    goal=lambda view: view.moment["server"].shed and view.peak_load <= LOAD,
     solution=[Step("Slow the sink to 1 per second.", ask("speed", 1, client="sink"))],
     near_misses=[
         (
-            lambda view: view.moment["client"].rate > LOAD,
-            "Keep the load at 4, and change the other end of the pipeline.",
+            lambda view: view.peak_load > LOAD,
+            "You raised the load. Start again, and change the pipeline's other end.",
         )
     ],
 )
@@ -112,6 +112,6 @@ LAB = Lab(
     view=PipelineView,
     users=(Clients, Entrance, Sink),
     challenges=(BACKPRESSURE, METASTABLE, RECOVERY),
-    alternatives=("reject", "drop newest", "drop oldest"),
+    alternatives=POLICIES,
     parameters={"policy": Choice(POLICIES, help="What a full queue does.")},
 )

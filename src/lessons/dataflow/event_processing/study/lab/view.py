@@ -46,11 +46,13 @@ class PipelineView(SimulationView):
 
     Attributes:
         adjusted_at: When the load or the sink's speed last changed, in seconds.
+        peak_load: The highest load so far.
     """
 
     def __init__(self, run: SimulationRun) -> None:
         super().__init__(run)
         self.adjusted_at = 0.0
+        self.peak_load = LOAD
         self._shed_before = 0
 
     @property
@@ -82,7 +84,10 @@ class PipelineView(SimulationView):
                 self.adjusted_at = event.time
                 load = self.moment["client"].rate
                 speed = self.moment["sink"].speed
-                verdict = "so queues must grow" if load > speed else "retries aside"
+                self.peak_load = max(self.peak_load, load)
+                verdict = "which is enough unless clients retry"
+                if load > speed:
+                    verdict = "so queues must grow"
                 return Narration(
                     f"The load is {load} a second and the speed {speed}, {verdict}."
                 )
@@ -130,7 +135,9 @@ class PipelineView(SimulationView):
         return 1.5
 
     def controls(self) -> list[Button | Slider]:
-        text = "Stop expiring" if self.moment["server"].expires else "Expire after 1 s"
+        text = f"Expire requests after {MAX_WAIT:g} s"
+        if self.moment["server"].expires:
+            text = "Stop expiring requests"
         return [Button(text, ask("expire", client="server"))]
 
     def draw(self, stage: Stage) -> Sketch:
@@ -184,7 +191,7 @@ class PipelinePicture(Sketch):
     def _clients(self) -> None:
         """Draw the clients, what they send, and the replies that return to them."""
         clients = self.moment["client"]
-        self._title("load", LOAD_Y - 26, "New requests per second")
+        self._title("load", LOAD_Y - 26, "Load: new requests per second")
         rail = self._rail("load", self.left, self.width * 0.55, LOAD_Y, MAX_RATE)
         self._handle(rail, clients.rate, LOAD_Y, "Load", ask("load", client="client"))
         offered, replies, timely = clients.history[-1] if clients.history else (0, 0, 0)
@@ -225,7 +232,9 @@ class PipelinePicture(Sketch):
         self._handle(rail, capacity, y, "Capacity", ask("capacity", client="server"))
         self.path("exit", f"M{pipe.x} {QUEUE_Y}H4V{STAGES_Y}", "line new")
         arrow(self, "leave", (4, STAGES_Y), (self.left + 3, STAGES_Y), "new")
-        for row, text in enumerate(("Fill: time waited", f"×: over {TIMEOUT:g} s")):
+        for row, text in enumerate(
+            ("Fill: time waited", f"×: timed out ({TIMEOUT:g} s)")
+        ):
             self.text(text, self.left, SPEED_Y - 14 + 17 * row, text, "muted start", 12)
 
     def _link(self, upstream: str, name: str, start: float, end: float) -> None:

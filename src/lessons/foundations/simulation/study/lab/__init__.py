@@ -60,7 +60,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Make one addition count twice.",
-        situation="This counter syncs its total, but keeps its table only in memory.",
+        situation="This counter syncs its total, but keeps its table of applied "
+        "requests only in memory.",
         hint="The request must arrive twice, and the counter must forget in between.",
         explanation="It took two faults, in the right order. Ordinary tests rarely "
         "meet such a combination, which is why we try thousands of seeds.",

@@ -19,6 +19,10 @@ from lessons.lab import (
 from lessons.minimal.simulation import Counter
 
 MAX_EVENTS = 200  # For one press, since edited code may never fall silent.
+HARMS = {
+    "NoLostUpdates": "An acknowledged addition was lost.",
+    "AtMostOnce": "An addition was counted twice.",
+}
 
 
 class QueueBoard(Board):
@@ -89,6 +93,6 @@ class QueueBoard(Board):
 
     def draw(self, stage: Stage) -> Picture:
         sketch = draw_run(self.run, stage)
-        verdicts = [f"{name} has been violated." for name in sorted(self.run.violated)]
+        verdicts = [HARMS[name] for name in sorted(self.run.violated)]
         caption = " ".join([self.summary, *verdicts])
         return self.picture(sketch, caption, "failed" if verdicts else "new")

@@ -130,7 +130,7 @@ class ManualRun:
         self._check()
         counter = self.nodes["counter"]
         table = "its table" if counter.last_applied else "an empty table"
-        return f"The counter recovers what was synced: total {counter.total}, {table}."
+        return f"The counter restarts from its disk: total {counter.total} and {table}."
 
     def _check(self) -> None:
         for invariant in (NoLostUpdates, AtMostOnce):

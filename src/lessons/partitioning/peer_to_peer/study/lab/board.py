@@ -101,7 +101,7 @@ class LookupBoard(Board):
     def _outcome(self) -> str:
         search = self.search
         name = self.plan.searcher.title()
-        asked = [peer.title() if peer in NAMES else "Eve" for peer in search.replies]
+        asked = map(search.title, search.replies)
         route = f"{name} asks {', '.join(asked) or 'nobody'}"
         holders = " and ".join(map(str.title, search.holders))
         if not search.holders:

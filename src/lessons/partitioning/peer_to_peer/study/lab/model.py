@@ -72,6 +72,13 @@ class Search:
             if isinstance(sent.message, FindValue)
         }
 
+    def title(self, name: str) -> str:
+        """Return a peer's name. Eve's are numbered, in the order of the requests."""
+        if name in NAMES:
+            return name.title()
+        asked = [peer for peer in self.replies if peer not in NAMES]
+        return f"Eve {asked.index(name) + 1}" if name in asked else "Eve"
+
     def subtrees(self) -> list[range]:
         """Return the identifiers left to search, at first and after each request.
 

@@ -54,6 +54,9 @@ class SearchPicture:
 
     def _buckets(self) -> None:
         sketch = self.sketch
+        if not self.narrow:
+            owner = f"{self.plan.searcher.title()}'s buckets"
+            sketch.text("buckets", self.peers - 108, 28, owner, "bold end")
         for index in range(4):
             first = (slot_of(self.plan.searcher) >> index ^ 1) << index
             slots = range(first, first + 2**index)
@@ -66,7 +69,7 @@ class SearchPicture:
             sketch.rect(f"bucket {index}", area, "band")
             if not self.narrow:
                 known = [
-                    name.title()
+                    self.search.title(name)
                     for name in self.search.contacts
                     if slot_of(name) in slots
                 ]
@@ -124,7 +127,7 @@ class SearchPicture:
 
     def _eve(self) -> None:
         """Draw Eve's peers in the key's row, which an honest peer may share."""
-        text = f"Eve ×{self.plan.sybils}: 0"
+        text = "Eve: 0"
         self.sketch.phrases.append(text)
         width = PEER_WIDTH
         if self.plan.slot in map(slot_of, NAMES):
@@ -157,7 +160,7 @@ class SearchPicture:
     def _request(self, number: int, name: str, bar: Rect) -> None:
         sketch = self.sketch
         result, tone = self._result(name) if number else ("searches", "new")
-        title = _title(name)
+        title = self.search.title(name)
         y = self.y(slot_of(name))
         if name in NAMES and number:
             arrow(
@@ -169,12 +172,23 @@ class SearchPicture:
             sketch.text(f"number {number}", bar.cx, y, str(number), "bold inverse")
             sketch.phrases.append(f"Request {number} to {title}: {result}")
         else:
-            sketch.put(bar.cx, y, Person(width=16, height=18))
+            self._searcher(bar, y)
         if bar.width < 64:
             result = {"ok": "✓", "failed": "✕"}.get(tone, "")
-        heading = title if bar.width > 27 else title[0]
+        heading = title if bar.width > 36 else title[: 3 if bar.width > 27 else 1]
         sketch.text(f"asked {number}", bar.cx, 11, heading, f"bold {tone}", 12)
         sketch.text(f"result {number}", bar.cx, 28, result, tone, 12)
+
+    def _searcher(self, bar: Rect, y: float) -> None:
+        """Draw the person who searches, with the outcome beside them."""
+        sketch = self.sketch
+        tone = "ok" if self.search.found else "failed"
+        text = "✓ song" if self.search.found else "✕ no song"
+        sketch.phrases.append(f"{self.plan.searcher.title()}: {text}")
+        sketch.put(bar.cx, y, Person(tone=tone, width=16, height=18))
+        y += 23 if y < bar.cy or y < self.y(1) else -23
+        shown = text if bar.width > 80 else text[0]
+        sketch.pill("outcome", bar.cx, y, shown, tone, filled=True)
 
     def _result(self, name: str) -> tuple[str, str]:
         reply = self.search.replies[name]
@@ -186,19 +200,14 @@ class SearchPicture:
             return "no song", "failed"
         if not reply.contacts:
             return "no contact", "new"
-        return f"“try {_title(reply.contacts[0])}”", "new"
+        return f"“try {self.search.title(reply.contacts[0])}”", "new"
 
     def _footer(self) -> None:
         text, tone = "Each bit shared with the key halves the search.", "muted"
         if self.plan.sybils:
             taken = sum(name not in NAMES for name in self.search.original)
-            text, tone = (
-                f"Eve is closest, so she got {taken} of 2 replicas.",
-                "failed bold",
-            )
+            peers = "peer" if self.plan.sybils == 1 else f"{self.plan.sybils} peers"
+            text = f"Eve's {peers} beside the key got {taken} of 2 replicas."
+            tone = "failed bold"
         sketch = self.sketch
         sketch.text("footer", sketch.width / 2, sketch.height - 10, text, tone)
-
-
-def _title(name: str) -> str:
-    return name.title() if name in NAMES else "Eve"

@@ -60,14 +60,17 @@ CHALLENGES = (
         solution=[CUT, Step("Click c3 to restart it.", ask("power", "c3")), READ],
         near_misses=[
             (
-                lambda board: "c3" not in board.down | board.cut,
-                "c3 now knows the version. Crash it, and cut its link first.",
+                lambda board: (
+                    "c3" not in board.down and board.sim.node("c3").current_versions
+                ),
+                "c3 now knows the version. Crash it, and restart it with its link cut.",
             )
         ],
         parameters={"design": NAIVE},
         setup=[("power", ["c3"]), ("write", [0])],
         correct={"design": CORRECT},
-        comparison="c3 restarts without a lease and cannot get one, so it refuses.",
+        comparison="Cut off from the master, the server has no lease, so it refuses. "
+        "Bob can ask another replica.",
     ),
 )
 

@@ -194,10 +194,16 @@ class FileBoard(Board):
         for name in sorted(self.cut):
             self.sim.faults.cut(name, "master")
         self.caption = f"Heartbeats from {server} can reach the master again."
-        if server in self.cut:
+        if server in self.down:
+            state = "cut" if server in self.cut else "repaired"
+            self.caption = f"The link to the master is {state}. {server} is still down."
+        elif server in self.cut:
+            effect = (
+                "its lease expires" if self.uses_leases else "it learns no versions"
+            )
             self.caption = (
-                f"Heartbeats from {server} are lost, so it hears nothing about "
-                "versions. Clients and other servers can still reach it."
+                f"Heartbeats from {server} are lost, so {effect}. Clients and other "
+                "servers can still reach it."
             )
         self._settle()
 
@@ -232,7 +238,7 @@ class FileBoard(Board):
     def _refusal(self, server: str) -> str:
         if server in self.down:
             return f"{server} is down"
-        if server in self.cut:
+        if server in self.cut and self.uses_leases:
             return f"{server} has no lease, so its replica might be stale"
         return f"a heartbeat reply has told {server} that its replica is stale"
 

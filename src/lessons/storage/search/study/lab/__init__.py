@@ -12,6 +12,7 @@ from lessons.lab import (
 )
 from lessons.minimal.search import IndexWriter, analyze
 from lessons.storage.search.study.lab.board import SegmentBoard
+from lessons.storage.search.study.lab.view import IDS
 from lessons.storage.search.study.minimal_checks import ForgetfulMerge
 
 NAIVE = "merge loses deletions"
@@ -33,9 +34,9 @@ CHALLENGES = (
         hint="The buffer is in memory. Where else is the write?",
         explanation="The write was durable before it was visible. Recovery replays "
         "the log, and ends with a refresh.",
-        goal=lambda board: board.recovered and 4 in board.scores,
+        goal=lambda board: 4 in board.recovered and 4 in board.refreshed,
         solution=[Step("Cut the power.", ask("crash"))],
-        near_misses=[(lambda board: 4 in board.scores, "Undo that refresh.")],
+        near_misses=[(lambda board: 4 in board.refreshed, "Undo that refresh.")],
         predictions=("Lost", "Still buffered", "Searchable"),
         answer="Searchable",
     ),
@@ -55,7 +56,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Make a deleted document reappear in Bob's results.",
-        situation="This writer installs the output of a merge exactly as it was built.",
+        situation="This writer's merge ignores whatever happens to its input segments "
+        "after it has copied them.",
         hint="Delete a document after a merge has copied it.",
         explanation="The refresh marked the deletion in an input of the merge, which "
         "the unmarked copy then replaced.",
@@ -71,6 +73,11 @@ CHALLENGES = (
             (
                 lambda board: board.is_wrong,
                 "An old text is back. Bob must search for a deleted document.",
+            ),
+            (
+                lambda board: len(board.refreshed) < len(IDS) and not board.merging,
+                "That deletion is safe. Delete and refresh while a merge of the "
+                "document's segment is unfinished.",
             ),
         ],
         setup=[("refresh", [])],

@@ -27,7 +27,7 @@ class SegmentBoard(Board):
         self.writer: IndexWriter = design(self.disk)
         self.query = "fox"
         self.merging = False
-        self.recovered = False
+        self.recovered: set[int] = set()  # Buffered when the power was last cut.
         self.written: dict[int, str] = {}
         self.numbers: dict[InvertedIndex, int] = {}
         self.ask_write(1, "red fox")
@@ -106,7 +106,7 @@ class SegmentBoard(Board):
 
     def ask_crash(self) -> None:
         """Cut the power, and recover from the synced log."""
-        self.recovered = bool(self.writer.buffer)
+        self.recovered = set(self.writer.buffer)
         self.disk = CrashableDisk(self.disk.synced)
         self.writer = type(self.writer)(self.disk)
         self._number_segments()
@@ -162,7 +162,7 @@ class SegmentBoard(Board):
         sketch = IndexPicture(self, stage)
         if self.is_wrong:
             return self.picture(
-                sketch, f"{self.caption} An old text is live.", "failed"
+                sketch, f"{self.caption} Searches can find removed text.", "failed"
             )
         return self.picture(sketch)
 
