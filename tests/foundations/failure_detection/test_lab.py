@@ -19,3 +19,11 @@ def test_neither_slider_alone_solves_the_last_challenge() -> None:
         for value in values:
             session.perform(ask(request, value))
             assert not session.run.solved
+
+
+def test_only_a_false_positive_is_called_wrong() -> None:
+    board = DetectorBoard()
+    board.ask_resume(12)
+    assert "wrongly dead" in board.draw(Stage()).alt
+    board.ask_crash(4)
+    assert "wrongly" not in board.draw(Stage()).alt

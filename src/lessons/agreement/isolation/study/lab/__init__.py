@@ -36,7 +36,8 @@ TOO_STRONG = (_has_abort, "This level aborts one of them. Try a weaker one.")
 CHALLENGES = (
     Challenge(
         "Make the bank lose one of two deposits.",
-        situation="Alice deposits 10, and then Bob deposits 20, so #1 ends at 130.",
+        situation="Alice deposits 10, and then Bob deposits 20, so account #1 ends "
+        "at 130.",
         hint="Both must read the balance before either commits.",
         explanation="Both read 100, so the second commit erases the first deposit. "
         "Read committed allows this lost update.",

@@ -66,6 +66,18 @@ def loss(pair: str, result: Execution) -> str:
     return ""
 
 
+def fates(pair: str, result: Execution) -> dict[str, tuple[str, str]]:
+    """Return a remark and a tone for each client who is aborted or harmed."""
+    if not loss(pair, result):
+        aborted = (client for client in OTHER if client not in result.committed)
+        return dict.fromkeys(aborted, ("can retry", "pending"))
+    if pair == "Deposit":
+        missing = 130 - (result.versions.get(1, [0])[-1] or 0)
+        return {"alice" if missing == 10 else "bob": (f"loses {missing}", "failed")}
+    misled = ["alice"] if pair == "Audit" else list(OTHER)
+    return dict.fromkeys(misled, ("is misled", "failed"))
+
+
 def one_each_way(result: Execution) -> list[Dependency]:
     """Return the first dependency in each direction that has any."""
     edges = {edge.before.client: edge for edge in reversed(result.dependencies)}

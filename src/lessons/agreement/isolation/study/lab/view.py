@@ -5,6 +5,7 @@ from lessons.agreement.isolation.study.lab.model import (
     OTHER,
     PROGRAMS,
     ROWS,
+    fates,
     loss,
     one_each_way,
 )
@@ -45,8 +46,8 @@ class SchedulePicture:
             self.arrows.append(Arrow(*ends, tone=self.tone, bend=0))
         width = self.stage.width
         if self.stage.narrow:
-            self._graph(width / 2, 394)
-            self._verdict(width / 2, 451)
+            self._verdict(width / 2, 362)
+            self._graph(width / 2, 424)
         else:
             self._side_panel(self.area.right + 30, width - 12)
         return [self.sketch, self.arrows]
@@ -94,8 +95,10 @@ class SchedulePicture:
 
     def _graph(self, x: float, y: float) -> None:
         for client, offset in (("alice", -100), ("bob", 100)):
-            aborted = client not in self.result.committed
-            person = Person(client.title(), key=client, down=aborted)
+            fate, tone = fates(self.pair, self.result).get(client, ("", None))
+            name = f"{client.title()} {fate}".strip()
+            person = Person(name, key=client, tone=tone)
+            self.sketch.phrases += [name] * bool(fate)
             self.sketch.put(x + offset, y, person)
         for edge in one_each_way(self.result):
             ends = (edge.before.client, edge.after.client)

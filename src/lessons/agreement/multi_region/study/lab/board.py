@@ -132,7 +132,8 @@ class FailoverBoard(Board):
         else:
             text = "East remains the primary, because the partition heals in time."
         if self.violates("AcknowledgedWritesSurvive"):
-            text += " East acknowledged a write that its successor never received."
+            text += " East" if self.sync_replicas else " With 0 sync replicas, east"
+            text += " acknowledged a write that its successor lacks."
         elif any(tone == "pending" for _, tone in self.outcomes.values()):
             text += " A write times out without a primary"
             text += (

@@ -52,8 +52,7 @@ RIVALS = READY + _phase_one(2, "a2", "a3")
 CHALLENGES = (
     Challenge(
         "Get Alice chosen.",
-        situation="p1 has two promises, and has sent Accept. Click a message to "
-        "deliver it.",
+        situation="p1 has two promises, and has sent Accept.",
         hint="A value is chosen when a majority has voted for it in one ballot.",
         explanation="The outcome is now fixed for ever, although no node knows it. A "
         "proposer learns it from two Accepted messages.",
@@ -93,7 +92,7 @@ CHALLENGES = (
     ),
     Challenge(
         "Get both Alice and Bob chosen.",
-        situation="These acceptors keep promises only in memory.",
+        situation="These acceptors keep votes on disk, but promises only in memory.",
         hint="Make a2 forget ballot 2. Deliver Alice's Accepts, and then Bob's.",
         explanation="An acceptor told p2 that it had not voted, and then voted in "
         "ballot 1 after all. Only its promise made that report final.",

@@ -111,7 +111,10 @@ class PaxosBoard(SteppedBoard):
         else:
             self.tell(f"{message.to} {self._proposers_reaction(message)}.")
         for value in self.chosen - before:
-            text = f"{self.caption} That makes a majority: {value} is chosen."
+            outcome = f"That makes a majority: {value} is chosen."
+            if before:
+                outcome = f"{value} is chosen too, for {min(before)}'s seat."
+            text = f"{self.caption} {outcome}"
             self.tell(text, "failed" if before else "ok")
 
     def _tell_acceptor(self, message: HeldMessage) -> None:

@@ -62,9 +62,8 @@ class PaxosPicture:
             self._acceptor(name, x, area.cy)
         for proposer, side in SIDES.items():
             self._proposer(proposer, area.cy + side * (144 if self.is_narrow else 214))
-        self._ballots()
+        self._seat(below=self._ballots())
         self._key()
-        self._seat()
         return self.sketch
 
     def _message(self, message: HeldMessage, rect: Rect) -> None:
@@ -115,8 +114,12 @@ class PaxosPicture:
         sketch.put(x + 276, y, button)
         sketch.phrases.append(f"{title}: {status}")
 
-    def _ballots(self) -> None:
-        """Draw the latest ballots, and the first that chose each value."""
+    def _ballots(self) -> float:
+        """Draw the latest ballots, and the first that chose each value.
+
+        Returns:
+            The lower edge of the last row.
+        """
         sketch = self.sketch
         area = self.table
         pitch, count = (26, 3) if self.is_narrow else (46, 5)
@@ -141,6 +144,7 @@ class PaxosPicture:
                 sketch.text(f"{key}.", line.right - 8, line.cy, "chosen", "bold end")
             for name, x in zip(ACCEPTORS, xs, strict=True):
                 self._cell(ballot, name, x, line.cy)
+        return area.y + 18 + len(shown) * pitch
 
     def _winner(self, ballot: int) -> str:
         values = [each[ballot] for each in self.board.votes.values() if ballot in each]
@@ -164,7 +168,7 @@ class PaxosPicture:
     def _key(self) -> None:
         sketch = self.sketch
         x = self.table.x + 8
-        y = self.table.bottom + 10
+        y = sketch.height - 10 if self.is_narrow else self.table.bottom + 10
         sketch.circle("key promise", x, y, 6, "frame heavy")
         sketch.circle("key vote", x + 88, y, 6, "solid c0")
         sketch.path("key closed", CROSS, "line heavy", (x + 152, y))
@@ -174,16 +178,15 @@ class PaxosPicture:
             text = "!  voted, although it had promised not to"
             sketch.text("key broken", x - 2, y + 22, text, "failed start")
 
-    def _seat(self) -> None:
+    def _seat(self, below: float) -> None:
         sketch = self.sketch
         chosen = sorted(self.board.chosen)
         verdict = f"Chosen: {' and '.join(chosen) or 'nothing yet'}"
         verdict += ", for one seat" * (len(chosen) > 1)
         tone = ("muted", "ok", "failed")[min(2, len(chosen))]
         x = self.table.cx
-        sketch.pill(
-            "chosen", x, sketch.height - (12 if self.is_narrow else 34), verdict, tone
-        )
+        y = below + 12 if self.is_narrow else sketch.height - 34
+        sketch.pill("chosen", x, y, verdict, tone)
         sketch.phrases.append(verdict)
         if self.is_narrow:
             return

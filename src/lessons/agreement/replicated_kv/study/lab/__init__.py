@@ -31,7 +31,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Get the result of the same request from a different server.",
-        situation="n1 has executed request 1. Suppose that its response was lost.",
+        situation="n1 has executed request 1. Suppose that its “OK” never reached "
+        "Alice.",
         hint="Only a leader answers. Make the others elect a new one.",
         explanation="The session table is built from the log, so the new leader "
         "recognises a request that was first sent to another server.",
@@ -46,7 +47,13 @@ CHALLENGES = (
         explanation="With a new number, it is a new request. An application that "
         "gives up and submits again loses exactly-once semantics.",
         goal=lambda board: any(board.items(name).count("milk") > 1 for name in SERVERS),
-        solution=[Step("Press Same, new number.", ask("new", "same")), _send("n1")],
+        near_misses=[
+            (
+                lambda board: "milk " not in board.request.args,
+                "This request is not for milk. Undo, and try another button.",
+            )
+        ],
+        solution=[Step("Press Renumber.", ask("new", "same")), _send("n1")],
         setup=SENT,
     ),
     Challenge(

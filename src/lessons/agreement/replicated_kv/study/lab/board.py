@@ -92,7 +92,8 @@ class RetryBoard(SteppedBoard):
     def ask_new(self, operation: Literal["append", "get", "same"]) -> None:
         """Start a request with the next sequence number."""
         sequence = self.request.sequence + 1
-        item = ITEMS[(sequence - 1) % len(ITEMS)]
+        lap, place = divmod(sequence - 1, len(ITEMS))
+        item = f"{ITEMS[place]}{lap + 1 if lap else ''}"  # Never an earlier item.
         if operation == "same":
             self.request = replace(self.request, sequence=sequence)
         elif operation == "get":
@@ -107,7 +108,6 @@ class RetryBoard(SteppedBoard):
 
     def ask_send(self, server: ServerName) -> None:
         """Send the current request, or a retry of it."""
-        executions = len(self.server(server).effects)
         lengths = {name: len(self.server(name).commands) for name in SERVERS}
         self.sim.faults.ask("alice", "send", [server, self.request.encode()])
         self.advance(0.2)
@@ -124,25 +124,32 @@ class RetryBoard(SteppedBoard):
                 hint = f"suggests {leader}" if leader else "knows of none"
                 self.tell(f"{server} is not the leader, and {hint}.", "pending")
             case ProposalResult(result=result):
-                is_executed = len(self.server(server).effects) > executions
-                answer = self._receive(
-                    server, json.loads(result) or "nothing", is_executed
-                )
+                answer = self._receive(server, json.loads(result) or "nothing")
         grown = (n for n in SERVERS if len(self.server(n).commands) > lengths[n])
         followers = [name for name in grown if name != server]
         self.attempt = Attempt(server, followers, bool(response), answer, self.tone)
 
-    def _receive(self, server: str, result: str, is_executed: bool) -> str:
+    def _executions(self, server: str) -> list[bool]:
+        """Return whether a server executed each copy of the request in its log."""
+        node = self.server(server)
+        executed = {index for index, _, _ in node.effects}
+        request = self.request.encode()
+        return [index in executed for index, text in node.commands if text == request]
+
+    def _receive(self, server: str, result: str) -> str:
         """Explain a result, and return it as Alice sees it."""
         number = f"#{self.request.sequence}"
         answer = f"answers “{result.strip()}”"
-        if not is_executed:
+        executions = self._executions(server)
+        if not executions:
+            self.tell(f"{server} {answer} from its own list, without the log.")
+        elif not executions[-1]:
             self.tell(
                 f"{server} finds {number} in its session table, so it skips "
                 f"the entry and {answer} again.",
                 "ok",
             )
-        elif self.answered_by:
+        elif sum(executions) > 1:
             self.tell(
                 f"{server} does not recognise {number} as a retry, so it executes "
                 f"it once more, and {answer}.",
@@ -152,7 +159,11 @@ class RetryBoard(SteppedBoard):
             self.tell(f"{number} is new, so {server} executes it, and {answer}.", "ok")
         self.answered_by.add(server)
         if self.request.operation == "append":
-            self.acknowledged.add(str(self.request.args[-1]).strip())
+            item = str(self.request.args[-1]).strip()
+            self.acknowledged.add(item)
+            if (copies := self.items(server).count(item)) > 1:
+                self.tell(self.caption, "failed")
+                return f"“{result}”\n✕ {copies} lots of {item}"
         elif missing := self.acknowledged.difference(result.split()):
             self.has_read_stale = True
             self.tell(
@@ -188,7 +199,7 @@ class RetryBoard(SteppedBoard):
         return [
             Button("New append", ask("new", "append")),
             Button("New get", ask("new", "get")),
-            Button("Same, new number", ask("new", "same")),
+            Button("Renumber", ask("new", "same")),
         ]
 
     def draw(self, stage: Stage) -> Picture:

@@ -17,7 +17,6 @@ if TYPE_CHECKING:
     from lessons.agreement.replicated_kv.study.lab.board import RetryBoard
 
 SHOWN_ENTRIES = 4
-ROW = 36
 # Heights, in pixels.
 ALICE_Y = 30
 SERVER_Y = 142
@@ -31,6 +30,7 @@ class RetryPicture:
         self.board = board
         self.is_narrow = stage.narrow
         self.sketch = Sketch(stage.width, stage.height)
+        self.row = 27 if stage.narrow else 36
         self.middle = stage.width / 2
         self.pitch = min(310, stage.width / 3)
         self.x = {
@@ -92,7 +92,8 @@ class RetryPicture:
         x = self.x[name]
         role = self.board.role_of(name)
         is_cut_off = name in self.board.isolated
-        area = Rect(x - self.pitch / 2 + 2, SERVER_Y - 44, self.pitch - 4, 322)
+        height = 178 + SHOWN_ENTRIES * self.row
+        area = Rect(x - self.pitch / 2 + 2, SERVER_Y - 44, self.pitch - 4, height)
         sketch.layer = 0
         sketch.put(x, area.cy, Space(area.width, area.height, key=name))
         if is_cut_off:
@@ -108,9 +109,8 @@ class RetryPicture:
             sketch.path(f"{name} crown", CROWN, f"head {tone}", (x, SERVER_Y - 30))
         sketch.text(f"{name} role", x, SERVER_Y + 50, role, f"bold {tone}")
         verb = "Reconnect" if is_cut_off else "Cut off"
-        sketch.put(
-            x, 442, Button(verb, ask("toggle", name), label=f"{verb} {name}", width=104)
-        )
+        button = Button(verb, ask("toggle", name), label=f"{verb} {name}", width=104)
+        sketch.put(x, area.bottom + 22, button)
 
     def _state_machine(self, name: str) -> None:
         """Draw the session table as a gate between the log and the list."""
@@ -119,7 +119,7 @@ class RetryPicture:
         x = self.x[name]
         reach = self.pitch * 0.46
         width = 44 if self.is_narrow else reach * 0.7
-        height = SHOWN_ENTRIES * ROW
+        height = SHOWN_ENTRIES * self.row
         paper = Rect(x + reach - width, LOG_Y, width, height)
         sketch.layer = 1
         sketch.rect(f"{name} list", paper, "band", 2)
@@ -139,7 +139,7 @@ class RetryPicture:
             f"{name} saved", x, paper.bottom + 32, shorten(saved, 2 * reach), "c3"
         )
         for row, (index, text) in enumerate(node.commands[-SHOWN_ENTRIES:]):
-            cell = Rect(x - reach, LOG_Y + row * ROW + 3, width, ROW - 6)
+            cell = Rect(x - reach, LOG_Y + row * self.row + 3, width, self.row - 6)
             self._entry(name, index, Command.decode(text), cell, paper)
         items = " ".join(self.board.items(name))
         role = self.board.role_of(name)

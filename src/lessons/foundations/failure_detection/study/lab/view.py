@@ -39,7 +39,7 @@ class BeliefPicture:
             self._observer(name, 204 + 88 * row)
         for time in range(0, END + 1, 4):
             sketch.text(f"{time} s", self.x(time), 424, f"{time} s", "muted")
-        legend = "dot = ping to n3, # = incarnation, ? = suspect"
+        legend = "dot = ping, # = incarnation, ? = suspect, ✕ = mistake"
         sketch.text("legend", sketch.width / 2, 450, legend, "muted")
         return sketch
 
@@ -93,10 +93,13 @@ class BeliefPicture:
         for belief, end in zip(beliefs, ends, strict=True):
             is_wrong = belief in self.history.mistakes("dead")
             text = f"{belief.state} #{belief.incarnation}"
-            sign = {"suspect": "?", "dead": "✕"}.get(belief.state, "")
+            sign = "?" if belief.state == "suspect" else ""
             tone = "failed" if is_wrong else TONES[belief.state]
-            self._bar(y, belief.time, end, tone, text, belief.state, sign)
-            sketch.phrases.append(f"{name}: {text} at {belief.time:.1f} s")
+            texts = [text, belief.state, sign]
+            if is_wrong:
+                texts = [f"✕ wrongly {text}", "✕ dead", "✕"]
+            self._bar(y, belief.time, end, tone, *texts)
+            sketch.phrases.append(f"{name}: {texts[0]} at {belief.time:.1f} s")
         for number, (sender, time) in enumerate(self.history.pings):
             if sender == name:
                 sketch.circle(

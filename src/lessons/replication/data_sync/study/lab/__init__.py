@@ -86,7 +86,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Bring a deleted tent back without editing it.",
-        situation="These devices delete a key by erasing its record.",
+        situation="These devices delete a key by erasing its record. The laptop and "
+        "the tablet have already pulled the phone's changes.",
         hint="Delete it on the phone. Who still has a copy?",
         explanation="Without its vector, the device cannot tell a deleted version "
         "from a new one.",

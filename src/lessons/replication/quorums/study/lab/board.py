@@ -82,11 +82,11 @@ class QuorumBoard(SteppedBoard):
         value = 1 + sum(call.name == "write" for call in self.history)
         call = self._perform("alice", "write", str(value))
         copies = len(self.reached("alice"))
-        facts = f"Alice's {value} reaches {copies} of the replicas, and W is {self.w}"
+        facts = f"Value {value} reaches {copies} of the replicas, and W is {self.w}"
         if call.done:
-            self.tell(f"{facts}, so her write is acknowledged.", "ok")
+            self.tell(f"{facts}, so Alice's write is acknowledged.", "ok")
         else:
-            self.tell(f"{facts}, so she times out. Nothing is undone.", "pending")
+            self.tell(f"{facts}, so Alice times out. Nothing is undone.", "pending")
 
     def ask_read(self) -> None:
         """Let Bob read."""
@@ -145,9 +145,7 @@ class QuorumBoard(SteppedBoard):
             sketch.text(client, middle - 92, y, client, "bold end")
             button = Button(verb.title(), ask(verb), kind="primary", width=90)
             sketch.put(middle, y, button)
-        if self._anomaly():
-            sketch.pill("stale", middle + 106, 366, "✕ stale read", "failed", True)
-            sketch.phrases.append("Bob's read is stale")
+            self._draw_result(sketch, verb, middle + 112, y)
         total = self.r + self.w
         rule = f"> N = {n}: quorums intersect" if total > n else f"≤ N = {n}: may miss"
         tone = "ok" if total > n else "pending"
@@ -157,6 +155,19 @@ class QuorumBoard(SteppedBoard):
         sketch.text("history", middle, stage.height - 20, story)
         sketch.phrases.append(story)
         return self.picture(sketch)
+
+    def _draw_result(self, sketch: Sketch, verb: str, x: float, y: float) -> None:
+        """Draw the outcome of the latest write, or of a read that has followed it."""
+        calls = self.history[-1:] if verb == "read" else self.history
+        call = next((each for each in reversed(calls) if each.name == verb), None)
+        if call is None:
+            return
+        text, tone = (_outcome(call), "ok") if call.done else ("timed out", "pending")
+        if verb == "read" and (newer := self.missed("write") or self.missed("read")):
+            text = f"✕ {text}, not {newer}" if call.value else f"✕ missed {newer}"
+            tone = "failed"
+            sketch.phrases.append("Bob's read is stale")
+        sketch.pill(f"{verb} result", x, y, text, tone, tone == "failed")
 
     def _draw_replica(self, sketch: Sketch, name: str, x: float, width: float) -> None:
         state = self.sim.state
