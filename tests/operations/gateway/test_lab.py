@@ -1,5 +1,6 @@
 """The lab's challenges do not depend on the chosen server or on the seed."""
 
+import json
 from itertools import product
 
 import pytest
@@ -61,3 +62,23 @@ def test_the_lab_says_why_the_budget_is_not_enough_near_capacity() -> None:
     for design in (Gateway, NoBudget):
         caption = with_faulty_page(design, 30).draw(Stage()).caption
         assert ("Even with the budget" in caption) == (design is Gateway)
+
+
+def test_breakers_serve_more_requests_in_the_solution_that_is_shown() -> None:
+    served = {}
+    for design in (NoBreakers, Gateway):
+        board = GatewayBoard(design=design, attempts=1)
+        for step in CHALLENGES[2].solution:
+            assert not callable(step.command)
+            command = json.loads(step.command.text)
+            getattr(board, "ask_" + command["operation"])(*command["args"])
+        served[design] = board.traffic.served
+    assert served[Gateway] > 1.5 * served[NoBreakers]
+
+
+@pytest.mark.parametrize("load", [20, MAX_RATE])
+def test_the_lab_says_when_a_breaker_overloads_the_other_servers(load: int) -> None:
+    board = GatewayBoard(attempts=1)
+    board.ask_toggle("s1")
+    board.ask_load(load)
+    assert ("time out" in board.draw(Stage()).caption) == (load == MAX_RATE)

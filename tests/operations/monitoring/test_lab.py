@@ -9,3 +9,10 @@ def test_a_threshold_below_every_sample_is_said_to_hide_the_overloads() -> None:
     board.ask_threshold(50)
     assert not board.delays
     assert "never resolves" in board.draw(Stage()).caption
+
+
+def test_repeated_pages_during_an_overload_are_explained() -> None:
+    board = AlertBoard()
+    assert "flaps" not in board.draw(Stage()).caption
+    board.ask_threshold(88)
+    assert "flaps" in board.draw(Stage()).caption

@@ -84,6 +84,7 @@ class Gateway(minimal.DiscoveryClient):
         super().__init__(registry)
         self.pause = pause
         self.served = 0
+        self.served_by_retry = 0
         self.lost = 0
 
     @property
@@ -105,12 +106,13 @@ class Gateway(minimal.DiscoveryClient):
     async def forward(self) -> None:
         """Try up to two different instances, chosen at random."""
         known = self.lookup()
-        for address in self.rng.sample(known, min(2, len(known))):
+        for attempt, address in enumerate(self.rng.sample(known, min(2, len(known)))):
             try:
                 await self.call(address, Buy(), 0.25)
             except TimedOut:
                 continue
             self.served += 1
+            self.served_by_retry += attempt > 0
             return
         self.lost += 1
 

@@ -150,7 +150,7 @@ def evidence(
         if down
         else "Every server is running.",
         "release": "Its traces would show an error in our own code, and no long wait.",
-        "disk": f"A probe should take 5 ms. The worst reading is “{peak('disk')}”.",
+        "disk": f"A probe should take 5 ms. The worst so far was “{peak('disk')}”.",
         "cache": "The database's queue would grow without any extra traffic. "
         f"The peaks were {peak('queue')} queries and {peak('traffic')} requests/s.",
         "traffic": f"Normal is 10 requests per second. The peak was {peak('traffic')}.",

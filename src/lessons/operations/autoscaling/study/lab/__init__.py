@@ -156,7 +156,7 @@ class LoadBoard(Board):
             f"{self.peak}."
         )
         if self.reversals > 1:
-            text += f" It turns {self.reversals} times, as it acts on outdated metrics."
+            text += " It oscillates, because the metrics are out of date."
         elif self.fleet.lost:
             text += " Work times out, because new instances take 60 s to start."
         else:

@@ -63,16 +63,20 @@ CHALLENGES = (
         situation="This gateway has no retries, and its breakers never open.",
         hint="A broken server answers at once. When does that make it attractive?",
         explanation="It has no outstanding requests, so it beats every busy server. "
-        "A circuit breaker removes it from the choice.",
+        "Choose the design “Correct” to see a breaker exclude it.",
         goal=lambda board: (
             len(board.broken) == 1
             and not board.has_faulty_page
             and board.traffic.error_share >= 0.38
         ),
-        solution=[BREAK, Step("Drag the load to 70.", ask("load", MAX_RATE))],
+        solution=[BREAK, Step("Drag the load to 40.", ask("load", 40))],
         near_misses=[
             REPAIR_PAGE,
             (lambda board: len(board.broken) > 1, "Break only one server."),
+            (
+                lambda board: board.broken and board.attempts > 1,
+                "Retries rescue some of those requests. Allow one attempt.",
+            ),
             (
                 lambda board: board.broken,
                 "The balancer prefers the broken server only when the others are busy.",

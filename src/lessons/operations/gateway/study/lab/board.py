@@ -128,9 +128,13 @@ class GatewayBoard(Board):
             percent = int(100 * traffic.error_share)
             text = (
                 f"{percent}% of the requests end at a broken server. Retries: "
-                f"{traffic.retries}. The capacity is now {capacity:g} a second."
+                f"{traffic.retries}. The capacity is now {capacity:g} a second"
             )
-        elif admitted >= capacity:
+            is_late = any(each.status == 504 for each in traffic.answers)
+            text += ", so others time out." if is_late else "."
+        elif admitted == capacity:
+            text += ", which leaves nothing to spare."
+        elif admitted > capacity:
             text += ", so the queues tend to grow."
         else:
             text += ", so a queue can drain again."

@@ -135,6 +135,8 @@ class AlertBoard(Board):
         text = f"The rule is load > {self.threshold} for {self.for_duration} s."
         if self.threshold < min(self.loads.values()):
             return f"{text} The alert never resolves, so no overload pages again."
+        if any(time in overload for time in self.needless for overload in OVERLOADS):
+            return f"{text} The alert flaps during an overload, and pages Alice again."
         if self.needless:
             return f"{text} Mere fluctuations satisfy it, and page Alice needlessly."
         if len(self.delays) < len(OVERLOADS):

@@ -19,6 +19,11 @@ def _drop(kind: str, target: str = "scheduler") -> Step:
     return Step(f"Drag {task} onto {target}.", ask("submit", kind, target))
 
 
+def _queue(board: ClusterBoard) -> list[str]:
+    scheduler = board.scheduler
+    return [task.id for task in (*scheduler.queue(), *scheduler.pending())]
+
+
 CHALLENGES = (
     Challenge(
         "Make a task wait, although the cluster has enough free resources.",
@@ -48,9 +53,14 @@ CHALLENGES = (
         solution=[_drop("Bob"), Step("Click A1 to finish it.", ask("finish", "A1"))],
         near_misses=[
             (
-                lambda board: not board.scheduler.pending(),
-                "A5 had no competitor. Undo, and submit one first.",
-            )
+                lambda board: "A5" not in _queue(board),
+                "A5 has started. Start again, and give it a competitor that fits.",
+            ),
+            (
+                lambda board: _queue(board)[0].startswith(("B", "L")),
+                "A newer task is first in the queue, but has not started. "
+                "Click a running task to finish it.",
+            ),
         ],
     ),
     Challenge(
@@ -63,7 +73,7 @@ CHALLENGES = (
         setup=[ALICE, ("submit", ["Alice", "w2"])],
         solution=[_drop("Alice", "w1"), _drop("Urgent")],
         near_misses=[
-            (lambda board: board.victims, "One victim was enough. Fill w1 first.")
+            (lambda board: board.victims, "One victim was enough. Undo, and fill w1.")
         ],
     ),
 )

@@ -1,6 +1,7 @@
 """Two workers and a scheduler, onto which the reader drops tasks."""
 
 from dataclasses import replace
+from statistics import fmean
 from typing import Literal, cast
 
 from lessons.check import with_mixin
@@ -103,7 +104,9 @@ class ClusterBoard(Board):
             return f"{worker} has no room"
         if self.scheduler.preferred == (task.id, worker):
             return f"you prefer {worker}"
-        return f"{worker} scores {self.scheduler.score(task, worker):.0%}"
+        # Not the score, whose meaning depends on the design and the reader's edits.
+        used = total(each.demand for each in [*self.scheduler.tasks_on(worker), task])
+        return f"{worker} would be {fmean(used.values()) / SIZE:.0%} full"
 
     def ask_finish(self, task: str) -> None:
         """Let a running task finish."""
@@ -114,7 +117,11 @@ class ClusterBoard(Board):
             return
         scheduler.finish(numbers[task])
         del scheduler.tasks[task], scheduler.results[task]
-        self._schedule(f"{task} ends, which leaves {self._shares()}.")
+        cause = f"{task} ends, which leaves {self._shares()}."
+        first = next(iter(scheduler.queue()), None)
+        if first and first not in self.placeable():
+            cause += f" {first.id} does not fit."
+        self._schedule(cause)
 
     def _schedule(self, cause: str) -> None:
         scheduler = self.scheduler

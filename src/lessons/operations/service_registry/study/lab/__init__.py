@@ -43,6 +43,10 @@ def _missed_a_removal(board: RegistryBoard) -> bool:
     return bool(removed) and board.gateway.log == board.registry.log
 
 
+def _keeps_forgotten_instances(board: RegistryBoard) -> bool:
+    return bool(board.gateway.listed) and board.registry.revision == 0
+
+
 CHALLENGES = (
     Challenge(
         "Get an instance out of the gateway's cache within 10 s.",
@@ -65,8 +69,8 @@ CHALLENGES = (
         "Make the gateway keep an instance that the registry has removed.",
         situation="The gateway and the registry are at the same revision.",
         hint="How does the gateway learn of a removal?",
-        explanation="The cache is stale, but the service still works. Mend the watch "
-        "and wait: the gateway resumes from its revision.",
+        explanation="The gateway goes on using its stale cache. Mend the watch "
+        "and wait: it resumes from its revision.",
         goal=_missed_a_removal,
         solution=[Step("Cut the watch.", ask("link", "gateway")), SICKEN, WAIT],
         near_misses=[
@@ -89,7 +93,16 @@ CHALLENGES = (
             *[WAIT] * 4,
         ],
         near_misses=[
-            (lambda board: not _all_healthy(board), "Leave the instances healthy.")
+            (lambda board: not _all_healthy(board), "Leave the instances healthy."),
+            (
+                lambda board: "gateway" in board.cut and board.gateway.listed,
+                "Without its watch, the gateway hears of no eviction.",
+            ),
+            (
+                _keeps_forgotten_instances,
+                "The gateway keeps the instances that a restart forgets. Start again, "
+                "and have them evicted.",
+            ),
         ],
         correct={"design": CORRECT},
         comparison="Self-preservation keeps the list when many instances go silent. "

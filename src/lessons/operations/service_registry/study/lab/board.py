@@ -135,6 +135,7 @@ class RegistryBoard(SteppedBoard):
         registry = self.registry
         before = set(registry.listed)
         lost = self.gateway.lost
+        retried = self.gateway.served_by_retry
         self._record(HEARTBEAT_INTERVAL)
         removed = before - set(registry.listed)
         groups = {
@@ -153,6 +154,8 @@ class RegistryBoard(SteppedBoard):
         text = text or "The registry's list is unchanged."
         if failures := self.gateway.lost - lost:
             text += f" Failed requests: {failures} more, {self.gateway.lost} in all."
+        elif saved := self.gateway.served_by_retry - retried:
+            text += f" Requests saved by a retry elsewhere: {saved}."
         self.tell(text, "failed" if failures else "new")
 
     def controls(self) -> list[Button | Slider]:

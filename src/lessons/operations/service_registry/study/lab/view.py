@@ -121,7 +121,7 @@ def _draw_instance(sketch: Sketch, name: str, at: Point, health: str) -> None:
 
 
 def draw_history(sketch: Sketch, area: Rect, samples: Sequence[Sample]) -> None:
-    """Draw each lease, which heartbeats refill, above the fate of the requests."""
+    """Draw the fate of the requests above each lease, which heartbeats refill."""
     first, last = samples[0], samples[-1]
     x = Axis(
         sketch,
@@ -129,11 +129,11 @@ def draw_history(sketch: Sketch, area: Rect, samples: Sequence[Sample]) -> None:
         (area.x + 56, area.right - 6),
         (first.second, first.second + HISTORY),
     )
-    sketch.text("leases", area.x, area.y, "Time left on each lease", "bold start")
+    sketch.text("leases", area.x, area.y + 42, "Time left on each lease", "bold start")
     sketch.text("clock", area.right, area.y, f"now: {last.second} s", "muted end")
     pitch = (area.height - 58) / len(last.health)
     for row, name in enumerate(last.health):
-        lane = Rect(x(0), area.y + 12 + row * pitch, HISTORY * x.scale, pitch - 4)
+        lane = Rect(x(0), area.y + 54 + row * pitch, HISTORY * x.scale, pitch - 4)
         sketch.rect(f"{name} lane", lane, "band", 0)
         sketch.text(f"{name} label", area.x, lane.cy, name, "muted start", 12)
         data = f"M{lane.x:.0f} {lane.bottom:.0f}"
@@ -143,10 +143,10 @@ def draw_history(sketch: Sketch, area: Rect, samples: Sequence[Sample]) -> None:
         sketch.path(f"{name} past", f"{data}V{lane.bottom:.0f}Z", "area new instant")
     title = f"Requests: {last.served} served (•), {last.lost} failed (×)"
     style = "bold start failed" if last.lost else "bold start"
-    sketch.text("totals", area.x, area.bottom - 34, title, style)
+    sketch.text("totals", area.x, area.y, title, style)
     sketch.phrases.append(title)
     for before, each in pairwise(samples):
-        at = x(each.second), area.bottom - 13
+        at = x(each.second), area.y + 20
         if each.lost > before.lost:
             sketch.path(f"lost {each.second}", CROSS, "line failed", at)
         elif each.served > before.served:
