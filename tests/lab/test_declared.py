@@ -80,6 +80,14 @@ def test_the_static_form_has_a_picture_and_a_recording() -> None:
     assert COUNTERS.text().startswith("Counters\nThree counters tell")
 
 
+@pytest.mark.parametrize(("end", "shown"), [("", "."), (".", "."), ("?", "?")])
+def test_the_title_in_the_alternative_text_ends_once(
+    monkeypatch: pytest.MonkeyPatch, end: str, shown: str
+) -> None:
+    monkeypatch.setattr(SHELF, "title", f"Read{end}")
+    assert f'alt="Read{shown} One book."' in SHELF.html()
+
+
 def test_the_static_form_of_a_board_is_what_it_draws() -> None:
     assert "<figcaption>One book.</figcaption>" in SHELF.html()
     assert SHELF.text().splitlines()[-1] == "Emma"

@@ -62,7 +62,8 @@ def html(lab: BaseLab) -> str:
     """Return a still image and the challenges, which lab.js replaces by the lab."""
     session = Session(lab)
     drawn = to_svg(session.run.frame(session.stage))
-    still = image(drawn.encode(), "image/svg+xml", f"{lab.title}. {lab.caption}")
+    title = lab.title if lab.title.endswith((".", "?", "!")) else f"{lab.title}."
+    still = image(drawn.encode(), "image/svg+xml", f"{title} {lab.caption}")
     tasks = "".join(f"<li>{escape(each.task)}</li>" for each in lab.challenges)
     stored = document(lab)
     if sys.platform != "emscripten":  # There, Python is already running.

@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from copy import copy
 from dataclasses import replace
+from io import BytesIO
 
 import pytest
+from matplotlib.image import imread
 
 from lessons.lab import find
 from lessons.lab.api import LabApi
@@ -170,3 +172,23 @@ def test_the_open_lab_fits_a_small_window(
     assert reader.lab.locator(".ll-code").is_hidden()
     reader.page.keyboard.press("Escape")
     reader.button("Expand").wait_for()
+
+
+def test_a_shadow_across_the_picture_shows_that_it_scrolls(visit: Visit) -> None:
+    reader = visit(find(RING), "touch")
+    reader.page.set_viewport_size({"width": 390, "height": 560})
+    reader.press("Challenge 1", "Expand")
+    shot = imread(BytesIO(reader.lab.locator(".ll-picture").screenshot()))
+    assert (shot[-3, :, 1] < 0.95).mean() > 0.9
+
+
+def test_the_focus_ring_of_a_slider_stays_in_the_window(visit: Visit) -> None:
+    reader = visit(find(RING), "keyboard")
+    reader.press("Expand")
+    reader.slide("Virtual nodes", 1)
+    bottom = """(it) => {
+        const { outlineOffset, outlineWidth } = getComputedStyle(it);
+        const ring = parseFloat(outlineOffset) + parseFloat(outlineWidth);
+        return it.getBoundingClientRect().bottom + ring;
+    }"""
+    assert reader.lab.locator("input:focus-visible").evaluate(bottom) <= 640
