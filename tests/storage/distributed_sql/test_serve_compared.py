@@ -141,6 +141,8 @@ def compare_query(pair: Pair, text: str, may_refuse: bool = False) -> None:
 @generated(30)
 @example(["SELECT x FROM s WHERE id < 0 EXCEPT SELECT substr(x, 2, -1) FROM s"])
 @example(["SELECT substr('a', 1, -1) FROM s WHERE id < 0"])
+@example(["SELECT round(n, -1) * n FROM s"])
+@example(["SELECT '1e2'::numeric * n FROM s"])
 @given(scripts(QUERIES, "<query>", 10))
 def test_queries(alice: Pair, queries: list[str]) -> None:
     for query in queries:
@@ -217,6 +219,17 @@ def test_sizes_near_the_limits(
     compare_query(alice, "DELETE FROM large RETURNING *")
 
 
+def inserts_changed_key(history: list[str]) -> bool:
+    """Return whether the last turn inserts a key that its snapshot may misjudge."""
+    name, text = history[-1].split(": ")
+    own = " ".join(turn for turn in history if turn.startswith(name))
+    others = " ".join(turn for turn in history if not turn.startswith(name))
+    return ("REPEATABLE" in own or "SERIALIZABLE" in own) and any(
+        f"VALUES ({key}," in others or f"DELETE FROM t WHERE id = {key}" in others
+        for key in re.findall(r"VALUES \((\d+),", text)
+    )
+
+
 def take_turn(pair: Pair, text: str, history: list[str]) -> bool:
     """Compare one step, and return whether the sessions are still in the same state."""
     real = ask(pair.real, text)
@@ -232,6 +245,8 @@ def take_turn(pair: Pair, text: str, history: list[str]) -> bool:
         return not intended("abort different transactions")
     if intended("first two characters"):
         ours, real = (each._replace(error=each.error[:2]) for each in (ours, real))
+    if ours != real and ours.error in ("23", "40") and inserts_changed_key(history):
+        return not intended("checks its key against the snapshot")
     assert_same(tuple(ours), tuple(real), history)
     return ours.error != "40" or not intended("conflict")
 
@@ -241,6 +256,14 @@ def take_turn(pair: Pair, text: str, history: list[str]) -> bool:
 @example(["alice: DELETE FROM t; COMMIT; SELEC 1"], "BEGIN")
 @example(
     ["bob: DELETE FROM t", "alice: SELECT * FROM t"],
+    "BEGIN ISOLATION LEVEL REPEATABLE READ",
+)
+@example(
+    [
+        "alice: SELECT * FROM t",
+        "bob: INSERT INTO t VALUES (3, 5)",
+        "alice: INSERT INTO t VALUES (3, 5)",
+    ],
     "BEGIN ISOLATION LEVEL REPEATABLE READ",
 )
 @given(scripts(TRANSACTIONS, "<turn>", 14), sentences(TRANSACTIONS, "<begin>"))

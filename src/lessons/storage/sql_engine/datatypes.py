@@ -126,7 +126,7 @@ INT4_RANGE = range(-(2**31), 2**31)
 def round_decimal(value: Decimal, digits: int) -> Decimal:
     """Round to ``digits`` decimal places, with ties away from zero."""
     rounded = value.quantize(Decimal((0, (1,), -digits)), context=_ROUNDING)
-    return EXACT.plus(rounded)  # turns -0 into 0
+    return EXACT.add(rounded, 0)  # turns -0 into 0, and 1E+1 into 10
 
 
 def float_text(value: float) -> str:
@@ -221,7 +221,8 @@ def _to_decimal(value: int | float | Decimal | str) -> Decimal:
         raise ValueError(value)
     if exponent < -MAX_PRECISION or number.adjusted() >= MAX_PRECISION:
         raise OverflowError(value)
-    return number
+    # A factor such as 1E+2 would take decimal places away from a product.
+    return EXACT.add(number, 0) if exponent > 0 else number
 
 
 def cast(
