@@ -50,12 +50,13 @@ class Schedule:
         self.attempts = [Attempt(*bar) for bar in master.bars]
         self.unfinished: tuple[str, ...] = master.remaining
         self.makespan = max((each.end for each in self.attempts), default=0.0)
-        counts = Counter(master.accepted)
+        #: How many results the master has accepted for each task.
+        self.accepted: Counter[str] = Counter(master.accepted)
         #: The finished map attempts that were lost in a crash and then repeated.
         self.lost = [
             each
             for each in self.attempts
-            if counts[each.label] > 1
+            if self.accepted[each.label] > 1
             and each.worker in plan.crashes
             and each.label.startswith("m")
             and not each.abandoned
@@ -64,8 +65,10 @@ class Schedule:
     def explain(self) -> tuple[str, str]:
         """Return a sentence about the most notable event, and its tone."""
         if self.violation and self.violation.invariant == "OneCommittedOutput":
-            text = "The master accepts a reducer and its backup, so their words "
-            return f"{text}appear twice.", "failed"
+            copies = max(self.output.values(), default=0)
+            times = f"{copies} times" if copies > 2 else "twice"
+            text = "The master accepts a reducer's result again, so some words "
+            return f"{text}appear {times}.", "failed"
         if self.violation:
             return f"{self.violation.invariant}: {self.violation.reason}.", "failed"
         if self.unfinished and len(self.plan.crashes) == len(WORKERS):
@@ -81,6 +84,9 @@ class Schedule:
         for each in self.attempts:
             if each.abandoned and self.plan.crashes.get(each.worker, END) < each.end:
                 return f"The master gives up {each.label} on the silent {each.worker}."
+        for task, count in self.accepted.items():
+            if count > 1 and not self.plan.crashes:
+                return f"{task} finishes {count} times, but a repeated map is harmless."
         for each in self.attempts:
             if each.label.endswith("+"):
                 result = "loses" if each.abandoned else "finishes"

@@ -32,11 +32,11 @@ def _lacked_capacity(board: FleetBoard) -> bool:
 TOO_FEW = (_lacked_capacity, "Fewer than three instances could serve. Undo that.")
 CHALLENGES = (
     Challenge(
-        "Fail one of Bob's requests, without stopping anything.",
+        "Fail one of Bob's requests, without stopping n1, n2 or n3.",
         situation="Three instances of v1 are serving. These hosts have no readiness "
         "probe.",
         hint="An instance needs 0.4 s to load. When does it register?",
-        explanation="The gateway sent requests to an instance that was still loading.",
+        explanation="The gateway sent requests to an instance that could not serve.",
         goal=lambda board: board.lost and not _lacked_capacity(board),
         solution=[START, WAIT],
         near_misses=[TOO_FEW],

@@ -161,6 +161,16 @@ class SamplingBoard(Board):
         tone = "pending" if request in self.failing else "new"
         return f"solid {tone}" if is_stored else f"chip {tone} dashed"
 
+    def _verdict(self, request: int) -> tuple[str, str]:
+        """Return what an engineer learns from a stored trace, and the text's style."""
+        if request not in self.failing:
+            return f"{len(self.stored.get(request, ()))} of 4 stored", ""
+        if request not in self.stored:
+            return "error unseen", ""
+        if self.blamed(request) == "db":
+            return "error in db", ""
+        return f"✕ {self.blamed(request)} blamed", "bold failed"
+
     def _waterfall(self, request: int, width: float, height: float) -> Sketch:
         sketch = Sketch(width, height)
         stored = self.stored.get(request, set())
@@ -170,11 +180,9 @@ class SamplingBoard(Board):
         title = f"#{request}"
         if self.uses_ids:
             title += f", ID {self.digits(request):02}"
-        verdict = f"{len(stored)} of 4 stored"
-        if request in self.failing:
-            verdict = f"error in {self.blamed(request)}" if stored else "error unseen"
+        verdict, style = self._verdict(request)
         sketch.text("title", width / 2, 12, title, "bold")
-        sketch.text("verdict", width / 2, height - 11, verdict)
+        sketch.text("verdict", width / 2, height - 11, verdict, style)
         sketch.phrases.append(f"{title}: {verdict}")
         root = self.spans[request, CHAIN[0]]
         left = 56 if width > 165 else 8
@@ -203,8 +211,9 @@ CHALLENGES = (
         hint="Compare each trace ID with the threshold.",
         explanation="Head sampling decides before the request runs, so it drops a "
         "failure as readily as a success.",
-        goal=lambda board: set(board.failing) - set(board.stored),
+        goal=lambda board: board.uses_ids and set(board.failing) - set(board.stored),
         near_misses=[
+            (lambda board: not board.uses_ids, "Go back to head sampling."),
             (
                 lambda board: board.failing and board.sampling == "tail",
                 "Tail sampling keeps every failure. Go back to head sampling.",
@@ -242,7 +251,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Get the wrong service blamed for a failure.",
-        situation="Each service samples independently. For now, they keep everything.",
+        situation="Each service samples independently. "
+        "Requests 2, 7 and 9 fail in the database.",
         hint="An engineer blames the deepest failed span that was stored.",
         explanation="The database dropped its span while a caller kept its own, so "
         "the trace seems to end at the caller.",

@@ -68,7 +68,7 @@ CHALLENGES = (
         near_misses=[TOO_LATE],
         parameters={"design": "no command check"},
         correct={"design": CORRECT},
-        comparison="The check blocks the order, so nothing is shipped unpaid.",
+        comparison="The check blocks the order, instead of skipping the charge.",
     ),
 )
 
