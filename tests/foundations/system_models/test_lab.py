@@ -26,3 +26,10 @@ def test_the_caption_names_the_mechanism_that_repaired_a_loss(
     for flight in lost:
         board.ask_lose(*flight)
     assert reason in board.draw(Stage()).caption
+
+
+def test_a_lone_survivor_is_not_said_to_agree_with_others() -> None:
+    board = BroadcastBoard(design=FifoBroadcast)
+    board.ask_crash("shop1", 10)
+    board.ask_crash("shop2", 10)
+    assert "Only one node survives" in board.draw(Stage()).caption

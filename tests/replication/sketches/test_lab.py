@@ -10,3 +10,11 @@ def test_only_a_wrong_count_is_marked() -> None:
     assert "✕" not in board.draw(Stage(1000, 490)).alt
     board.ask_visit("alice", "Server 2")
     assert "✕ Answer: 2" in board.draw(Stage(1000, 490)).alt
+
+
+def test_an_estimate_that_is_too_low_is_explained() -> None:
+    board = SketchBoard(kind="HyperLogLog")
+    board.ask_visit("alice", "Server 1")
+    assert "share a register" not in board.caption
+    board.ask_visit("pia", "Server 2")
+    assert "share a register" in board.caption

@@ -34,6 +34,10 @@ def _disagree(board: LiarBoard) -> bool:
     return board.violates("ByzantineAgreement")
 
 
+def _is_resized(board: LiarBoard) -> bool:
+    return (len(board.correct), len(board.liars)) != (3, 1)
+
+
 def _is_outvoted(board: LiarBoard) -> bool:
     executed = board.executed().items()
     return any(board.accepted(name) not in ("", it) for name, it in executed)
@@ -46,7 +50,7 @@ ALL_AGREE = (
 )
 CHALLENGES = (
     Challenge(
-        "Get both payments executed.",
+        "Spend one coin twice: get both payments executed.",
         situation="You are the faulty primary. These three replicas use majorities.",
         hint="Your vote and a replica's own make a majority.",
         explanation="The two majorities overlap only in you, and you voted for both.",
@@ -56,8 +60,8 @@ CHALLENGES = (
         setup=[],
         parameters={"n": 3, "design": "majority quorums"},
         correct={"n": 4, "liars": 1, "design": CORRECT},
-        comparison="With four replicas, both payments need r3's vote, and only one "
-        "can have it.",
+        comparison="With four replicas, any two quorums share a correct one, which "
+        "votes for only one payment.",
     ),
     Challenge(
         "Make a replica execute a payment that it did not vote for.",
@@ -78,8 +82,8 @@ CHALLENGES = (
         hint="Both payments are one vote short. Who could vote twice?",
         explanation="Two quorums share a correct replica, but that helps only if it "
         "votes once per view and slot.",
-        goal=lambda board: _disagree(board) and len(board.liars) == 1,
-        near_misses=[ALL_AGREE],
+        goal=lambda board: _disagree(board) and not _is_resized(board),
+        near_misses=[(_is_resized, "Set Replicas to 4 and Liars to 1."), ALL_AGREE],
         solution=_tell("Bob", "r3") + _tell("Carol", "r3"),
         setup=SPLIT,
         parameters={"design": "accepts two proposals"},

@@ -79,7 +79,10 @@ class LiarBoard(SteppedBoard):
             self.sim.faults.ask(liar, "support", [to, payment])
         self.advance(0.1)
         quorum = self.replica(to).quorum
-        if self.accepted(to) != payment:
+        if self.accepted(to) != payment and to in before:
+            text = f"{to} keeps its first proposal, and ignores your Commit, because "
+            text += f"it has executed “{before[to]}”."
+        elif self.accepted(to) != payment:
             text = f"{to} has accepted “{earlier}”, so it counts only your Commit."
         elif earlier == payment:
             text = f"{to} has these votes already, and counts each signer once."

@@ -103,7 +103,8 @@ CHALLENGES = (
     ),
     Challenge(
         "Let Bob's clock advance Carol's timestamp, but not Alice's.",
-        situation="A hybrid timestamp is a time in milliseconds, and a counter.",
+        situation="A hybrid timestamp is a time in milliseconds, and a counter. "
+        "Only Bob's clock may be skewed.",
         hint="A hybrid clock keeps the highest time that it has seen. Who must "
         "write before “Yes!” arrives?",
         explanation="One fast clock pulls along all who hear from it. Real systems "

@@ -95,6 +95,8 @@ class BroadcastBoard(Board):
             return "Every node crashes, so agreement promises nothing.", "pending"
         if self.is_not_uniform():
             return "Only crashed nodes delivered one of the prices.", "pending"
+        if list(outcome.crashes.values()).count(END) == 1:
+            return "Only one node survives, so it has nobody to disagree with.", "ok"
         if outcome.lost.isdisjoint(outcome.flights):
             return "No packet is lost, so the survivors deliver the same prices.", "ok"
         return self._explain_repair(), "ok"

@@ -20,12 +20,6 @@ def _overestimates_carol(board: SketchBoard) -> bool:
     return bool(board.merged().count("carol") >= board.visits["carol"] + 2)
 
 
-def _misses_a_visitor(board: SketchBoard) -> bool:
-    if board.kind != "HyperLogLog":
-        return False
-    return bool(round(board.merged().count()) < len(board.visits))
-
-
 def _reports_six_for_three(board: SketchBoard) -> bool:
     if board.kind != "adds up counts":
         return False
@@ -74,7 +68,7 @@ CHALLENGES = (
         hint="For small sets, the estimate depends on the number of empty registers.",
         explanation="Two visitors in one register look like one. The estimate allows "
         "for such collisions only on average.",
-        goal=_misses_a_visitor,
+        goal=SketchBoard.misses_a_visitor,
         solution=[_visit("alice", 1), _visit("pia", 2)],
         setup=[],
         parameters={"kind": "HyperLogLog"},
@@ -99,7 +93,7 @@ CHALLENGES = (
         parameters={"kind": "adds up counts"},
         correct={"kind": "HyperLogLog"},
         comparison="Both servers put the same rank in the same register, so the "
-        "maximum counts each visitor once.",
+        "maximum counts nobody twice.",
     ),
 )
 

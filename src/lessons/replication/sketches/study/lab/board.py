@@ -66,6 +66,12 @@ class SketchBoard(Board):
             self.kind == "Count-min" and self.merged().count(name) != self.visits[name]
         )
 
+    def misses_a_visitor(self) -> bool:
+        """Return whether HyperLogLog's estimate is too low."""
+        if self.kind != "HyperLogLog":
+            return False
+        return bool(round(self.merged().count()) < len(self.visits))
+
     def ask_visit(self, name: str, server: Literal["Server 1", "Server 2"]) -> None:
         """Add one visit to a server's sketch."""
         before = self.merged().cells
@@ -93,6 +99,8 @@ class SketchBoard(Board):
         if wrong := [each.title() for each in NAMES if self.is_wrong_about(each)]:
             names = " and ".join(wrong)
             self.caption += f" Collisions now make the answer wrong for {names}."
+        if self.misses_a_visitor():
+            self.caption += " Two visitors share a register, and count as one."
 
     def invariants(self) -> list[InvariantStatus]:
         return [

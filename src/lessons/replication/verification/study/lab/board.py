@@ -105,12 +105,16 @@ class VerificationBoard(Board):
         if number not in run.removed:
             self._report(f"With that {step} restored, the run {verdict}.")
         elif run.fails:
+            still = "still" if failed else "now"
             self._report(
-                f"The run still fails without that {step}. {run.length} steps remain."
+                f"The run {still} fails without that {step}. {run.length} steps remain."
+            )
+        elif failed:
+            self._report(
+                f"Without that {step}, the run passes, so the failure depended on it."
             )
         else:
-            reason = ", so the failure depended on it" * failed
-            self._report(f"Without that {step}, the run passes{reason}.")
+            self._report(f"The run passes with or without that {step}.")
 
     def ask_clear(self) -> None:
         """Return to the model's initial state."""
