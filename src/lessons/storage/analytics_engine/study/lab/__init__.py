@@ -94,6 +94,11 @@ class ScanBoard(Board):
             f"{overlap} {self.read} of the 6 zone maps, so the scan decodes "
             f"{self.read * GROUP_SIZE} rows to find {self.expected}."
         )
+        if self.is_wrong:
+            self.caption = (
+                "The coordinator merges both outputs of a repeated task, so it reports "
+                f"{self.count} flights instead of {self.expected}."
+            )
 
     def ask_sort(self, column: Order = "dest") -> None:
         """Store the table in the order of a column."""
@@ -122,13 +127,13 @@ class ScanBoard(Board):
         self.health[worker] = health
         self._run()
         outputs = sum(map(len, self.outputs.values()))
-        accepted = "merges a task twice" if self.is_wrong else "counts each flight once"
-        self.caption = (
-            "Tasks that time out go to the next worker. The 3 scan tasks produce "
-            f"{outputs} outputs, and the coordinator {accepted}."
-        )
         if self.count is None:
             self.caption = "No worker is left, so the query never finishes."
+        elif not self.is_wrong:
+            self.caption = (
+                "Tasks that time out go to the next worker. The 3 scan tasks produce "
+                f"{outputs} outputs, and the coordinator counts each flight once."
+            )
 
     def draw(self, stage: Stage) -> Picture:
         sketch = Sketch(stage.width, stage.height)
@@ -214,6 +219,15 @@ class ScanBoard(Board):
         return [InvariantStatus.of(MatchesSingleNode, not self.is_wrong)]
 
 
+def _repeats_an_empty_task(board: ScanBoard) -> bool:
+    """Whether a task ran twice, but has no flight in the range."""
+    ran = [task for tasks in board.outputs.values() for task in tasks]
+    with_flights = {
+        row // GROUP_SIZE % len(WORKERS) for row in select(board.table, [board.where])
+    }
+    return any(ran.count(task) > 1 for task in set(ran) - with_flights)
+
+
 CHALLENGES = (
     Challenge(
         "Count the flights of two months by reading only one row group.",
@@ -258,12 +272,17 @@ CHALLENGES = (
         ],
         near_misses=[
             (
+                _repeats_an_empty_task,
+                "A task ran twice, but it has no flights to count. Widen the range.",
+            ),
+            (
                 lambda board: list(board.health.values()).count("healthy") < 2,
                 "Keep w2 healthy, so that it repeats a slow w1's task, and crash w3.",
             ),
             (
                 lambda board: "slow" in board.health.values(),
-                "The stage ended before the second output came. Crash another worker.",
+                "The stage ended before the second output came. Crash the healthy "
+                "worker that ran only one task.",
             ),
             (
                 lambda board: "crashed" in board.health.values(),

@@ -129,7 +129,7 @@ class PlacementBoard(Board):
         span = min(stage.width - 52, 600)
         left = (stage.width - span) / 2
         at = {
-            id: (left + span * x / WIDTH, 68 + 282 * y / HEIGHT)
+            id: (left + span * x / WIDTH, 68 + 278 * y / HEIGHT)
             for id, (x, y) in POSITIONS.items()
         }
         for a, b in EDGES:
@@ -146,7 +146,9 @@ class PlacementBoard(Board):
         for column, name in enumerate(SERVERS):
             load = list(self.owners.values()).count(name)
             status = "✕ down" if name == self.down else "up"
-            rect = Rect.centred(width * (column + 0.5), 426, width - 10, 66)
+            rect = Rect.centred(
+                width * (column + 0.5), stage.height - 60, width - 10, 60
+            )
             put_card(
                 sketch,
                 name,
@@ -158,8 +160,21 @@ class PlacementBoard(Board):
             )
         for id, (x, y) in at.items():
             self._draw_person(sketch, id, x, y)
-        tone = "failed" if self.missing else "ok"
-        return Picture(sketch, "Twelve people on three shards.", self.caption, tone)
+        answer, tone = self._answer()
+        sketch.pill("answer", stage.width / 2, stage.height - 14, answer, tone)
+        alt = f"Twelve people on three shards. {answer}."
+        return Picture(sketch, alt, self.caption, tone)
+
+    def _answer(self) -> tuple[str, str]:
+        """Return what Alice learns about the people around the start, and its tone."""
+        found = len(set(self.query.visited) - {self.start})
+        total = found + len(set(self.missing) - {self.start})
+        if self.is_wrong:
+            text = f"✕ Alice gets {found} of {total} people, and no warning"
+            return text, "failed"
+        if self.missing:
+            return "Alice gets a timeout, and can try again", "pending"
+        return f"✓ Alice finds all {total} people", "ok"
 
     def _style(self, shard: str) -> str:
         return "muted dashed" if shard == self.down else f"c{TONES[shard]}"
@@ -183,7 +198,8 @@ class PlacementBoard(Board):
         )
         sketch.layer = 2
         if id in self.missing or id in self.query.visited:
-            sign, tone = ("✕", "failed") if id in self.missing else ("✓", "ok")
+            absent = ("✕", "failed") if self.is_wrong else ("?", "pending")
+            sign, tone = absent if id in self.missing else ("✓", "ok")
             text = "start" if id == self.start else sign
             sketch.pill(f"{id} found", x, y - 28, text, tone, filled=True)
 
@@ -260,7 +276,8 @@ CHALLENGES = (
         ],
         parameters={"design": SKIPS},
         correct={"design": CORRECT},
-        comparison="The correct coordinator reports a timeout instead of a result.",
+        comparison="The correct coordinator reports a timeout, so Alice cannot mistake "
+        "a part of the result for the whole.",
     ),
 )
 

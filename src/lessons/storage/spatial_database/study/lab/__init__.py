@@ -257,8 +257,8 @@ CHALLENGES = (
         "Make the search miss a city.",
         situation="This design assumes that one degree is always 111 km.",
         hint="Watch the circle's shape as it leaves the equator.",
-        explanation="At 60° north, a degree of longitude is only 56 km, so the "
-        "window is half as wide as the circle.",
+        explanation="A degree of longitude shrinks away from the equator, to 56 km at "
+        "60°, so the window is narrower than the circle.",
         goal=lambda board: board.cities["missed"],
         near_misses=[
             (

@@ -289,9 +289,17 @@ CHALLENGES = (
         solution=[FLATTEN, Step("Press Add 0.000001.", ask("add_millionth"))],
         near_misses=[
             (
+                lambda board: (
+                    board.values[board.selected] % 1
+                    and board.value_bits[board.selected].startswith("10")
+                ),
+                "This XOR reuses an earlier position, so no count of zeros is stored. "
+                "Try a sample nearer the start.",
+            ),
+            (
                 lambda board: board.values[board.selected] % 1,
                 "That is decoded exactly. Make a tiny change to a flat series.",
-            )
+            ),
         ],
         parameters={"design": NAIVE},
         correct={"design": CORRECT},
