@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+from copy import copy
+from dataclasses import replace
 from random import Random
 from typing import Any
 
@@ -14,6 +16,7 @@ from lessons.lab import (
     Lab,
     Session,
     SimulationRun,
+    ask,
     chapters,
     do,
     find,
@@ -138,3 +141,30 @@ def test_a_wrong_setting_is_named_once(name: str, number: int, label: str) -> No
     labels = [each["label"] for each in designs["options"]]
     assert labels[designs["selected"]] == label
     assert labels.count(label) == 1
+
+
+@pytest.mark.parametrize(("name", "number"), WANDERED)
+def test_a_challenge_is_not_won_on_another_naive_design(name: str, number: int) -> None:
+    lab = copy(find(name))
+    challenge = replace(lab.challenges[number - 1], goal=lambda view: True)
+    lab.challenges = (challenge,)
+    session = Session(lab)
+    designs = play(session, do("challenge", number=1))["designs"]
+    del designs["options"][designs["selected"]]
+    others = [each for each in designs["options"] if each["label"].startswith("Naive")]
+    for other in others if LONG else others[:1]:
+        switch = do("design", parameters=other["parameters"])
+        display = play(session, switch, do("release"))
+        assert not display["solved"]
+        assert "not about this naive design" in display["advice"]
+
+
+def test_the_remedy_replays_the_steps_that_solved_a_challenge() -> None:
+    session = Session(find("agreement/multi_region"))
+    solved = play(session, do("challenge", number=1), ask("move", "alice", 4))
+    assert solved["solved"] and not solved["movedOn"]
+    actions = session.run.state.actions
+    later = play(session, ask("move", "alice", 1))
+    assert later["solved"] and later["movedOn"]
+    play(session, do("compare"))
+    assert session.run.state.actions == actions

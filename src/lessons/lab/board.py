@@ -165,6 +165,7 @@ class BoardRun(Run):
         self._called: dict[float, list[CodeType]] = {}  # For the latest step only.
         self._before_drag = (self.view, self._state)
         self._script = state
+        self._solution: LabState | None = None
         self.replay_to(state.until)
 
     def replay_to(self, time: float) -> None:
@@ -201,6 +202,14 @@ class BoardRun(Run):
             self.marks[self.now] = "new"
         if drag is None:
             self.check_goal(self.now)
+
+    def check_goal(self, time: float) -> None:
+        self.solved = False
+        super().check_goal(time)
+        if self.solved:
+            self._solution = self._state
+        self.solved_earlier = None if self.solved else self._solution
+        self.solved = self._solution is not None
 
     def _apply(self, board: Board, action: Action) -> None:
         known = operations_of(type(board))

@@ -44,7 +44,8 @@ class Challenge:
         situation: The premise, which stays under the goal.
         hint: Help that is shown on request.
         explanation: The lesson, which is shown once the goal holds.
-        goal: Whether the challenge is solved. It is checked after every event.
+        goal: Whether the challenge is solved. It is checked after every event,
+            except on a naive design other than the one in ``parameters``.
         solution: One way to solve it.
         parameters: The lab's parameters, as JSON data.
         setup: The actions that prepare the situation. By default, the lab's opening.

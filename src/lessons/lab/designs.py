@@ -69,6 +69,18 @@ def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
     }
 
 
+def is_other_mistake(lab: BaseLab, run: Run) -> bool:
+    """Return whether a run has a naive design that its challenge does not explain."""
+    if not run.challenge:
+        return False
+    given = {**lab.defaults, **run.challenge.parameters}
+    return any(
+        run.parameters[name] != given[name]
+        and lab.design_label(run.parameters[name]).startswith(NAIVE)
+        for name in _choices(lab)
+    )
+
+
 def _choices(lab: BaseLab) -> dict[str, Choice]:
     fields = lab.parameters.items()
     return {name: field for name, field in fields if isinstance(field, Choice)}

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from lessons.lab.available_faults import AvailableAction
 from lessons.lab.challenge import Challenge
 from lessons.lab.controls import Button, Slider
+from lessons.lab.designs import is_other_mistake
 from lessons.lab.stage import Narration, NarrationLine, Stage
 from lessons.lab.state import LabState
 from lessons.lab.verdicts import InvariantStatus
@@ -28,6 +29,9 @@ class Run(ABC):
         parameters: All parameters of the lab, as JSON data.
         line: The narration.
         solved: Whether the challenge's goal has held.
+        counts: Whether this design can solve the challenge.
+        solved_earlier: The latest state in which the goal held, if a board has since
+            left it.
         waiting: Whether time stands still until the reader acts.
         speed: The factor by which the reader has sped time up.
         error: The exception that ended the run, if any.
@@ -46,6 +50,8 @@ class Run(ABC):
         self.challenge = challenge
         self.line = NarrationLine()
         self.solved = False
+        self.counts = not is_other_mistake(lab, self)
+        self.solved_earlier: LabState | None = None
         self.waiting = False
         self.speed = 1.0
         self.error: Exception | None = None
@@ -60,7 +66,7 @@ class Run(ABC):
     def check_goal(self, time: float) -> None:
         """Notice if the challenge is solved. Its own set-up does not count."""
         if self.challenge and not self.solved and time >= self.handover:
-            self.solved = bool(self.challenge.goal(self.view))
+            self.solved = self.counts and bool(self.challenge.goal(self.view))
 
     @property
     @abstractmethod

@@ -385,7 +385,7 @@ class Session:
     def _compare(self, data: Data) -> None:
         if not (self.challenge and self.challenge.correct and self.run.solved):
             raise InvalidLabRequest("first solve a challenge that has a naive design")
-        state = self.run.state
+        state = self.run.solved_earlier or self.run.state
         parameters = {**state.parameters, **self.challenge.correct}
         # Skip to the last action, and let the reader watch its consequences.
         until = state.actions[-1].at if state.actions else state.until
@@ -420,6 +420,7 @@ class Session:
             "settings": {"seed": run.seed, **run.parameters},
             "challenge": self.number,
             "solved": run.solved and self.mode != "compared",
+            "movedOn": run.solved_earlier is not None,
             "advice": self._advice(),
             "mode": self.mode,
             "showing": bool(self._steps),
@@ -431,6 +432,8 @@ class Session:
     def _advice(self) -> str:
         """Return the advice for a near miss, unless events have overtaken it."""
         run = self.run
+        if not run.counts:
+            return "The challenge is not about this naive design. Switch back."
         if not run.challenge or run.solved or self._was_solved:
             return ""
         is_broken = isinstance(run, SimulationRun) and run.moment.violation
