@@ -113,6 +113,7 @@ def test_the_declared_solution_solves_a_challenge(name: str, number: int) -> Non
     assert not display["showing"]
     assert session.challenge
     if session.challenge.correct:
+        assert session.challenge.goal(session.run.view), "the harm has gone again"
         is_trade_off = (name, number) in TRADE_OFFS
         assert all(each.holds for each in session.run.invariants()) == is_trade_off
         play(session, do("compare"), 10)
@@ -168,3 +169,10 @@ def test_the_remedy_replays_the_steps_that_solved_a_challenge() -> None:
     assert later["solved"] and later["movedOn"]
     play(session, do("compare"))
     assert session.run.state.actions == actions
+
+
+def test_nobody_is_advised_how_to_break_the_remedy() -> None:
+    session = Session(find("agreement/multi_region"))
+    remedy = do("design", parameters={"sync_replicas": 1})
+    display = play(session, do("challenge", number=1), ask("move", "alice", 6), remedy)
+    assert "This is the remedy" in display["advice"]

@@ -52,7 +52,8 @@ class Challenge:
         start: The virtual time at which the reader takes over, in seconds. By
             default, the lab's horizon.
         breakpoints: Conditions, each with a sentence. Time stops when one becomes
-            true, so that the reader can act at a moment that is easy to miss.
+            true, so that the reader can act at a moment that is easy to miss. Give
+            the goal itself to keep a passing harm in the picture.
         near_misses: Conditions, each with advice that is shown while it holds and the
             goal does not. The first that holds is used.
         correct: If the challenge breaks a naive design, the parameters with which the

@@ -436,8 +436,12 @@ class Session:
             return "The challenge is not about this naive design. Switch back."
         if not run.challenge or run.solved or self._was_solved:
             return ""
+        remedy = run.challenge.correct
+        given = {**self.lab.defaults, **run.challenge.parameters}
+        if designs.has(run.parameters, remedy) and not designs.has(given, remedy):
+            return "This is the remedy. Switch back to solve the challenge."
         is_broken = isinstance(run, SimulationRun) and run.moment.violation
-        if is_broken and not run.challenge.correct:  # The advice assumes correct code.
+        if is_broken and not remedy:  # The advice assumes correct code.
             return ""
         return run.challenge.advice(run.view)
 

@@ -210,11 +210,13 @@ class SimulationRun(Run):
     def breakpoints(self) -> list[str]:
         """Return the sentences of the challenge's breakpoints that hold now."""
         challenge = self.challenge
-        if not challenge or self.solved:
+        if not challenge or not self.counts:
             return []
         if challenge.correct and has(self.parameters, challenge.correct):
             return []  # They describe the naive design.
         points = challenge.breakpoints
+        if self.solved:
+            points = [point for point in points if point[0] is challenge.goal]
         return [sentence for condition, sentence in points if condition(self.view)]
 
     def _stop_at_breakpoints(self) -> None:

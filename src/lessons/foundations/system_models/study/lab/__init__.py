@@ -33,7 +33,8 @@ CHALLENGES = (
         solution=[LOSE, CRASH],
         setup=[],
         correct={"design": "FIFO"},
-        comparison="The shops now relay each update, so they do not need the origin.",
+        comparison="FIFO broadcast is also reliable: the shops relay each update, so "
+        "they do not need the origin.",
     ),
     Challenge(
         "Leave a shop with the old price, although it delivers both.",
