@@ -47,6 +47,8 @@ REFUSED = {
 ACCEPTED = {
     "trailing commas": "comma after",
     "inside braces: ':'|in grouping opts|invalid .*label name": "colon",
+    "missing unit character": "numbers as durations",
+    "duration must be greater than 0": "offset of zero",
     "bad duration syntax|expected duration|unexpected duration": "numbers as durations",
     r"invalid regular expression.*\(\?<\w+>": "`(?<name>...)`",
 }
@@ -229,9 +231,17 @@ def test_queries(servers: Servers, queries: list[str], moment: float) -> None:
 
 @generated(150)
 @example('label_replace(g, "other", "$N", "host", "(?<N>.*)")')
+@example("avg_over_time(g[1])")
+@example("c offset 0ms")
 @given(mistyped(sentences(GRAMMAR, "<query>", depth=2), ' ,:(){}"#-'))
 def test_mistyped_queries(servers: Servers, query: str) -> None:
     servers.compare("query", query=query, time=servers.start + 92.5)
+
+
+def test_keywords_as_the_names_of_metrics(servers: Servers) -> None:
+    keywords = "and atan2 bool by group_left group_right ignoring offset ON or sum"
+    for word in keywords.split():
+        servers.compare("query", query=word, time=servers.start)
 
 
 @generated(200)

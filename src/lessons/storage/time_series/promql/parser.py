@@ -46,6 +46,7 @@ LEVELS = (
 PRECEDENCE = {
     symbol: level for level, symbols in enumerate(LEVELS) for symbol in symbols
 }
+RESERVED = ("atan2", "bool", "group_left", "group_right", "ignoring", "on")
 UNITS = {
     "ms": 0.001,
     "s": 1,
@@ -233,6 +234,7 @@ class QueryParser:
             return Literal(self._number(), SCALAR)
         if re.fullmatch(QUOTED, self._next):
             return Literal(self._string(), STRING)
+        self._expect(self._next.lower() not in RESERVED, "a name that is no keyword")
         name = (
             ""
             if self._next == "{"
