@@ -284,4 +284,4 @@ def test_a_notebook_that_fails_is_left_as_it_was(tmp_path: Path) -> None:
 
 def test_every_stored_exercise_is_still_to_be_attempted() -> None:
     for path in all_notebooks():
-        assert "sample checks pass" not in path.read_text("utf8"), path.stem
+        assert "sample check" not in path.read_text("utf8"), path.stem

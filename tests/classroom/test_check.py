@@ -6,6 +6,7 @@ from pathlib import Path
 from typing import Any
 
 import pytest
+from IPython.core.formatters import IPythonDisplayFormatter
 
 from lessons.classroom import BadExercise, NoExercise, check, solution, task
 from lessons.classroom.exercise import find, folder, read
@@ -155,35 +156,19 @@ def test_a_report_has_deterministic_text_and_html() -> None:
     assert first == second and list(first) == ["text/plain", "text/html"]
 
 
-@pytest.mark.parametrize("attempt", [None, Adder], ids=["untouched", "passing"])
-def test_with_a_kernel_reports_and_tasks_include_their_css(
-    monkeypatch: pytest.MonkeyPatch, attempt: Any
-) -> None:
-    pytest.importorskip("anywidget")
-    monkeypatch.setattr(widget, "can_run", lambda: True)
-    kinds = ["text/plain", "text/html", "application/vnd.jupyter.widget-view+json"]
-    assert list(check(NAME, attempt)._repr_mimebundle_()) == kinds
-    assert (
-        list(task(NAME)._repr_mimebundle_())
-        == list(solution(NAME)._repr_mimebundle_())
-        == kinds
-    )
-    assert "lesson-verdict" in str(widget.page_class()(html="")._css)
-
-
-def test_with_a_kernel_the_failing_run_is_live_in_the_report(
+def test_in_a_notebook_only_the_failing_run_is_a_widget(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
-    pytest.importorskip("anywidget")
     monkeypatch.setattr(widget, "can_run", lambda: True)
-    bundle = check(
-        NAME, bug("returns the number and not the total")
-    )._repr_mimebundle_()
-    assert list(bundle) == [
-        "text/plain",
-        "text/html",
-        "application/vnd.jupyter.widget-view+json",
-    ]
+    shown: list[Any] = [task(NAME), solution(NAME), check(NAME, None)]
+    assert not any(map(IPythonDisplayFormatter(), shown))
+    monkeypatch.setattr("IPython.display.display", lambda *parts: shown.extend(parts))
+    IPythonDisplayFormatter()(check(NAME, bug("returns the number and not the total")))
+    *texts, player = (each._repr_mimebundle_() for each in shown)
+    assert [list(each) for each in texts] == [["text/plain", "text/html"]] * 4
+    assert texts[-1]["text/plain"] == FAILURE_REPORT
+    assert "lesson-player" not in texts[-1]["text/html"]
+    assert "application/vnd.jupyter.widget-view+json" in player
 
 
 def test_the_task_has_its_level_its_time_and_the_stub() -> None:
@@ -239,6 +224,12 @@ def test_tasks_hints_and_check_messages_are_markdown(markdown_exercise: str) -> 
         in report
     )
     assert "<li>here</li>" in report
+
+
+def test_a_single_check_and_a_single_hint_are_singular(markdown_exercise: str) -> None:
+    assert check(markdown_exercise, lambda: 3).headline().endswith("sample check fails")
+    with pytest.raises(ValueError, match="there is only one hint"):
+        check(markdown_exercise, None, hint=2)
 
 
 def failing() -> int:

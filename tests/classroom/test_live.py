@@ -74,7 +74,7 @@ def test_task_report_and_solution_look_right_without_the_book(
     held, untouched = check(NAME, find(NAME).solution), check(NAME, None)
     parts = [
         task(NAME).html(),
-        *(report._words() for report in (untouched, broken, held)),
+        *(report.body() for report in (untouched, broken, held)),
         solution(NAME).html(),
     ]
     show(page, theme, "".join(parts))

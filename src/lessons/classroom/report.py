@@ -2,19 +2,55 @@
 
 from __future__ import annotations
 
+from abc import ABC, abstractmethod
+from importlib import import_module
 from random import SystemRandom
 from typing import Any
 
 from lessons.classroom.attempt import Outcome, assess, is_untouched
 from lessons.classroom.exercise import Exercise, find
 from lessons.classroom.show import highlight
-from lessons.viz import widget
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.markdown_html import phrase, prose
 from lessons.viz.player import Player, play
 
 
-class CheckReport:
+class Displayable(ABC):
+    """Text for a cell's output, with an optional player below it.
+
+    The text is ordinary HTML, so it survives in a saved notebook. A player is a widget,
+    which does not, so a notebook gets it as a separate output.
+    """
+
+    @abstractmethod
+    def text(self) -> str:
+        """Return the content as plain text."""
+
+    @abstractmethod
+    def body(self) -> str:
+        """Return the content as HTML that is legible without a style sheet."""
+
+    def player(self) -> Player | None:
+        """Return the player to show below the text, if any."""
+        return None
+
+    def html(self) -> str:
+        """Return the content and its player as HTML."""
+        player = self.player()
+        return self.body() + (player.html() if player else "")
+
+    def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
+        return {"text/plain": self.text(), "text/html": self.html()}
+
+    def _ipython_display_(self) -> None:
+        player = self.player()
+        if player is None:
+            raise NotImplementedError  # IPython then uses _repr_mimebundle_.
+        display = import_module("IPython.display").display
+        display(Page(repr(self), self.text(), self.body()), player)
+
+
+class CheckReport(Displayable):
     """The result of :func:`check`. It is true if every check passed.
 
     Attributes:
@@ -51,6 +87,8 @@ class CheckReport:
         if not self.attempted:
             return f"{self.exercise.name}: not attempted yet"
         total = len(self.outcomes)
+        if total == 1:
+            return f"{self.exercise.name}: the sample check {_word(self.outcomes[0])}"
         if self:
             return f"{self.exercise.name}: all {total} sample checks pass"
         return f"{self.exercise.name}: {self.passed} of {total} sample checks pass"
@@ -86,12 +124,8 @@ class CheckReport:
             caption=" ".join(f"{failure.claim}: {failure.failure}".split()),
         )
 
-    def html(self) -> str:
-        """Return the report as HTML, with a player for the failing run."""
-        player = self.player()
-        return self._words() + (player.html() if player else "")
-
-    def _words(self) -> str:
+    def body(self) -> str:
+        """Return the summary, checks, first failure and hint as HTML."""
         css = "held" if self else "broken" if self.attempted else "open"
         parts = [f'<p class="lesson-verdict {css}">{escape(self.headline())}</p>']
         if self.attempted:
@@ -107,16 +141,6 @@ class CheckReport:
         if self.hint:
             parts.append(f'<div class="lesson-hint">{prose(self.hint)}</div>')
         return f'<div class="lesson-report">{"".join(parts)}</div>'
-
-    def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
-        forms = {"text/plain": self.text(), "text/html": self.html()}
-        if not widget.can_run():
-            return forms
-        player = self.player()
-        return {
-            **forms,
-            **widget.page(self._words(), *([player.live()] if player else [])),
-        }
 
 
 def _explained(outcome: Outcome) -> str:
@@ -156,7 +180,8 @@ def check(
     exercise = find(name)
     total = len(exercise.hints)
     if not 0 <= hint <= total:
-        raise ValueError(f"hint is {hint!r}: it must be 1 to {total}, or 0 for none")
+        valid = f"1 to {total}" if total > 1 else "1 (there is only one hint)"
+        raise ValueError(f"hint is {hint!r}: it must be {valid}, or 0 for none")
     notes = [f"Hint {hint} of {total}: {exercise.hints[hint - 1]}"] if hint else []
     if is_untouched(exercise.stub, attempt):
         return CheckReport(exercise, [], True, "".join(notes))
@@ -168,7 +193,7 @@ def check(
     return CheckReport(exercise, found, False, "\n\n".join(notes))
 
 
-class Page:
+class Page(Displayable):
     """Displayable content, returned by :func:`task` and :func:`solution`.
 
     Args:
@@ -189,13 +214,9 @@ class Page:
         """Return the content as plain text."""
         return self._text
 
-    def html(self) -> str:
+    def body(self) -> str:
         """Return the content as HTML."""
         return self._html
-
-    def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
-        forms = {"text/plain": self._text, "text/html": self._html}
-        return {**forms, **widget.page(self._html)} if widget.can_run() else forms
 
 
 def task(name: str) -> Page:

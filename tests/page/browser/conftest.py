@@ -123,7 +123,7 @@ def running(started: Reader) -> Iterator[Reader]:
     yield started
     started.page.emulate_media(media="null", color_scheme="light")
     started.page.set_viewport_size(WINDOW)
-    started.button("Discard", include_hidden=True).dispatch_event("click")
+    started.button("Restore the book", include_hidden=True).dispatch_event("click")
 
 
 def needs_python(site: Path) -> None:  # noqa: F811

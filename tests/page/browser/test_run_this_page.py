@@ -213,7 +213,7 @@ def test_edits_survive_a_reload_and_can_be_discarded(
     assert "You have edited 1 cell." in reader.status.inner_text()
     reader.open_editors()
     assert reader.editor(FIRST).inner_text() == "answer = 42"
-    reader.button("Discard 1 edit").click()
+    reader.button("Restore the book").click()
     assert (
         page.evaluate(
             "Object.keys(localStorage).filter(key => key.startsWith('lesson-edits'))"
@@ -241,7 +241,7 @@ def test_edits_of_two_tabs_are_both_kept(page: Page, reader: Reader) -> None:
     assert reader.editor(SECOND).inner_text() == "other = 'tab'"
     reader.open()
     reader.open_editors()
-    reader.button("Discard 1 edit").click()
+    reader.button("Restore the book").click()
     assert page.locator(".cell_input pre").nth(SECOND - 1).text_content() == original, (
         "what paper gets"
     )
@@ -266,6 +266,7 @@ def test_an_edit_to_code_that_has_since_changed_is_still_shown(
     )
     fold.locator("summary").click()
     assert fold.locator("pre").inner_text() == "my <b>work</b>"
+    page.once("dialog", lambda dialog: dialog.accept())
     fold.get_by_role("button", name="Discard them").click()
     reader.open()
     expect(page.locator(".lesson-orphans")).to_have_count(0)

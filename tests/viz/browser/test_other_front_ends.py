@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import product
 from typing import TYPE_CHECKING
 
-from lessons.classroom import check, solution, task
+from lessons.classroom import check, show, solution, task
 from lessons.lab import find
 from lessons.viz import play, widget
 from tests.browser import save_screenshot
@@ -29,7 +29,6 @@ RENDER = """async (state) => {
     const model = {get: (name) => state[name], on() {}, off() {}, send() {}};
     const el = document.body.appendChild(document.createElement("div"));
     (await import(code)).default.render({model, el});
-    el.querySelector(".lesson-solution details")?.setAttribute("open", "");
 }"""
 # Axe does not judge SVG, so compare the red of a drawing's text and of its background.
 DRAWN_CONTRAST = """(drawing) => {
@@ -45,11 +44,14 @@ def test_contrast_in_every_combination_of_theme_and_system(page: Page) -> None:
 
     results = (task(EXERCISE), check(EXERCISE, None), solution(EXERCISE))
     page.emulate_media(reduced_motion="reduce")
-    page.set_content("<!doctype html><style>* { transition: none !important }</style>")
+    page.set_content(
+        "<!doctype html><style>* { transition: none !important }</style>"
+        + "".join(each.html() for each in results).replace("<details", "<details open")
+    )
     for shown in (
         find("partitioning/hash_ring").live(),
         play(lost_update(), caption="Two clerks add 1.").live(),
-        widget.page_class()(html="".join(each.html() for each in results)),
+        widget.animation_class()(html=show(lost_update, whole=True).html()),
     ):
         page.add_style_tag(content=shown._css)
         page.evaluate(RENDER, shown.get_state())

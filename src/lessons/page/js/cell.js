@@ -17,6 +17,7 @@ export class Cell {
   failed = false;
   placeholder = null; // keeps its place in the text while it is in the lab
   lacking = false; // it needs a feature that the browser lacks
+  unsaved = null; // the warning that storage lacks the reader's version
 
   constructor(element, page, before) {
     Object.assign(this, { element, page, number: before.length + 1 });
@@ -24,12 +25,14 @@ export class Cell {
     this.printed = this.input.querySelector(".highlight pre");
     this.coloured = [...this.printed.childNodes];
     this.original = this.printed.textContent.trimEnd();
+    this.shownText = this.original;
     // A listing of the minimal module shows a caption in place of its first line, the %%minimal magic.
     this.magic = this.input.querySelector("[data-magic]")?.dataset.magic;
     this.applied = this.original; // the version of a listing that Python's module contains
     this.exercise = element.closest("section.lesson-exercise");
     const same = before.filter((cell) => cell.original === this.original).length;
     this.key = same ? `${this.original}\n# ${same + 1}` : this.original;
+    this.storedText = this.text; // the version that this tab last saw in storage
     this.stored = element.querySelector(".cell_output");
     this.output = this.stored;
     this.alt = this.stored?.querySelector("img")?.alt || `Picture of cell ${this.number}`;
@@ -40,8 +43,52 @@ export class Cell {
     this.main = button("Edit and run", () => (this.editor ? this.page.runOne(this) : this.page.openOne(this)));
     this.stop = button("Stop", () => this.page.interrupt(), { hidden: true });
     this.status = html("span", { class: "lesson-cell-status" });
-    this.reset = button("Restore original", () => this.page.restore([this]), { hidden: true });
+    this.reset = button("Restore original", () => this.askToRestore(), { hidden: true });
     this.input.append(html("div", { class: "lesson-cell-tools" }, this.main, this.status, this.stop, this.reset));
+  }
+
+  askToRestore() {
+    if (!this.exercise || window.confirm("Delete your answer, and restore the starter code?"))
+      this.page.restore([this]);
+  }
+
+  /** Show or remove the warning that the code is in this tab only. Unlike the status, it outlasts a run. */
+  setUnsaved(isUnsaved) {
+    if (isUnsaved === Boolean(this.unsaved)) return;
+    this.unsaved?.remove();
+    this.unsaved = null;
+    if (!isUnsaved) return;
+    this.unsaved = html(
+      "div",
+      { class: "lesson-cell-tools lesson-unsaved", role: "alert" },
+      "Not saved: this browser does not keep the edit.",
+      button("Download my notebook", () => this.page.download()),
+    );
+    this.input.append(this.unsaved);
+  }
+
+  /** Show what another tab has stored, so that typing here does not overwrite it with an older version. */
+  followStorage() {
+    const stored = edits.all[this.key] ?? this.original;
+    const previous = this.storedText;
+    this.storedText = stored;
+    if (stored === this.shownText) return this.setUnsaved(false);
+    if (this.unsaved && stored === previous) return;
+    if (this.exercise && this.editor && stored === this.original) return this.setUnsaved(true); // the last copy
+    if (this.unsaved)
+      return this.replaceText(
+        `${stored}\n\n# Your other version, which was not saved:\n${this.text.replace(/^/gm, "# ")}`,
+      );
+    this.isFollowing = true;
+    this.replaceText(stored);
+    this.isFollowing = false;
+    this.showText(stored);
+    if (this.exercise) this.show(null); // the report is about another answer
+    this.say("Changed in another tab.");
+  }
+
+  replaceText(text) {
+    this.editor?.dispatch({ changes: { from: 0, to: this.editor.state.doc.length, insert: text } });
   }
 
   /** Replace the code with an editor. */
@@ -90,6 +137,7 @@ export class Cell {
 
   showText(text) {
     const changed = text !== this.original;
+    this.shownText = text;
     this.reset.hidden = !changed;
     this.element.classList.toggle("lesson-edited", changed);
     this.printed.replaceChildren(...(changed ? [text] : this.coloured)); // also the copy used for printing
@@ -97,11 +145,13 @@ export class Cell {
   }
 
   edited(text) {
+    if (this.isFollowing) return;
     const changed = text !== this.original;
     const kept = edits.keep(this.key, changed ? text : null);
     this.showText(text);
-    if (kept) this.say(changed ? "Edited" : "");
-    else this.say("Edited. This browser does not keep the edit.");
+    if (kept) this.storedText = text;
+    this.setUnsaved(changed && !kept);
+    this.say(changed ? "Edited" : "");
   }
 
   say(...parts) {
@@ -126,7 +176,7 @@ export class Cell {
   /** Restore the original code and output. In the editor, this can be undone. */
   discard() {
     if (document.activeElement === this.reset) this.main.focus();
-    this.editor?.dispatch({ changes: { from: 0, to: this.editor.state.doc.length, insert: this.original } });
+    this.replaceText(this.original);
     this.edited(this.original);
     this.failed = false;
     this.show(this.stored);

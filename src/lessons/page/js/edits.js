@@ -17,18 +17,24 @@ export const edits = {
     }
   },
 
-  /** Store an edit, or delete it if it is null. Returns whether that succeeded. */
+  /** Store an edit, or delete it if it is null. Returns whether that succeeded. If not, its last version stays. */
   keep(key, text) {
+    if (text?.length > MOST_KEPT) return false;
     this.read(); // another tab may have stored other edits
     if (text === null) delete edits.all[key];
     else edits.all[key] = text;
-    const kept = Object.entries(edits.all).filter(([, each]) => each.length <= MOST_KEPT);
     try {
-      if (kept.length) localStorage.setItem(KEPT, JSON.stringify(Object.fromEntries(kept)));
+      if (Object.keys(edits.all).length) localStorage.setItem(KEPT, JSON.stringify(edits.all));
       else localStorage.removeItem(KEPT);
-      return text === null || text.length <= MOST_KEPT;
+      return true;
     } catch {
       return false;
     }
+  },
+
+  /** Call `onChange` whenever another tab may have changed the edits. */
+  watch(onChange) {
+    window.addEventListener("storage", ({ key }) => (key === KEPT || key === null) && onChange());
+    window.addEventListener("pageshow", ({ persisted }) => persisted && onChange()); // after Back or Forward
   },
 };

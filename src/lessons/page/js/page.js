@@ -22,23 +22,54 @@ export class Page {
     this.all = button("Run all", () => this.runAll(), { class: "lesson-run-main", hidden: true });
     this.stop = button("Stop", () => this.interrupt(), { hidden: true, disabled: true });
     this.again = button("Restart", () => this.restart(), { hidden: true });
-    this.discard = button("Discard edits", () => this.discardAll(), { hidden: true });
+    this.discard = button("Restore the book’s code", () => this.discardAll(), { hidden: true });
     const notebook = document.querySelector('meta[name="lesson-notebook"]')?.content;
-    const link = notebook
+    this.link = notebook
       ? html("a", { href: root + notebook, target: "_blank", rel: "noopener" }, "Open as a notebook")
       : null;
     const buttons = [this.first, this.all, this.stop, this.again, this.discard];
-    const source = document.querySelector('a.btn-download-source-button[href$=".ipynb"]')?.href;
-    const save = source
-      ? button("Download my notebook", () => this.download(source), { class: "lesson-run-download" })
-      : null;
-    const row = html("div", { class: "lesson-run-row" }, ...buttons, this.status, save, link);
+    this.sourceLink = document.querySelector('a.btn-download-source-button[href$=".ipynb"]');
+    const save =
+      this.sourceLink && button("Download my notebook", () => this.download(), { class: "lesson-run-download" });
+    const row = html("div", { class: "lesson-run-row" }, ...buttons, this.status, save, this.link);
     this.bar = html("section", { class: "lesson-run", "aria-label": "Run this page" }, row, this.meter);
     python.addEventListener("state", () => this.follow());
     python.addEventListener("progress", () => (this.meter.value = python.progress));
     this.introduce();
     this.showOrphans();
     this.showSaved();
+    this.protectEdits();
+  }
+
+  /** Keep another tab, a reload and the download link in the theme's header from losing the reader's work. */
+  protectEdits() {
+    edits.watch(() => {
+      edits.read();
+      for (const cell of this.cells) cell.followStorage();
+    });
+    window.addEventListener(
+      "beforeunload",
+      (event) => this.cells.some((cell) => cell.unsaved) && event.preventDefault(),
+    );
+    this.sourceLink?.addEventListener("click", (event) => {
+      if (!this.hasEdits) return;
+      event.preventDefault();
+      this.download();
+    });
+  }
+
+  /** The keys of the stored edits whose cells have since changed in the book. */
+  get orphans() {
+    return Object.keys(edits.all).filter((key) => !this.cells.some((cell) => cell.key === key));
+  }
+
+  get hasEdits() {
+    return this.cells.some((cell) => cell.isEdited) || this.orphans.length > 0;
+  }
+
+  /** The listings and examples, as opposed to the reader's answers. */
+  get bookCells() {
+    return this.cells.filter((cell) => !cell.exercise);
   }
 
   above(cell) {
@@ -79,12 +110,13 @@ export class Page {
 
   /** Show edits of cells that have since changed in the book, until the reader discards them. */
   showOrphans() {
-    const keys = new Set(this.cells.map((cell) => cell.key));
-    const orphans = Object.keys(edits.all).filter((key) => !keys.has(key));
+    const { orphans } = this;
     if (!orphans.length) return;
     const forget = () => {
+      if (!window.confirm("Delete these edits? They may include answers to exercises.")) return;
       for (const key of orphans) edits.keep(key, null);
       fold.remove();
+      this.count();
       this.first.focus();
     };
     const fold = html(
@@ -139,9 +171,11 @@ export class Page {
   }
 
   count() {
-    const edited = this.cells.filter((cell) => cell.isEdited).length;
-    this.discard.hidden = edited === 0;
-    this.discard.textContent = `Discard ${plural(edited, "edit")}`;
+    const { hasEdits, link, sourceLink } = this;
+    this.discard.hidden = !this.bookCells.some((cell) => cell.isEdited);
+    if (link) link.textContent = `Open as a notebook${hasEdits ? " (without your edits)" : ""}`;
+    // "Save link as" bypasses the page, so there the file's name has to say what it lacks.
+    if (sourceLink) sourceLink.download = hasEdits ? `without-your-edits-${sourceLink.href.split("/").at(-1)}` : "";
     document.dispatchEvent(new Event("lessons:cells-changed"));
   }
 
@@ -217,21 +251,26 @@ export class Page {
     }
   }
 
-  /** Save the notebook at the address `source`, with the reader's edits. */
-  async download(source) {
+  /** Save the chapter's notebook, with the reader's edits. */
+  async download() {
+    const source = this.sourceLink.href;
     if (location.protocol === "file:") return this.say("To download a notebook, open the book from a web server.");
     try {
       const response = await fetch(source, { cache: "no-cache" });
       if (!response.ok) throw new Error(`the server replied with status ${response.status}`);
       const notebook = await response.json();
       edits.read();
-      applyEdits(notebook, this.cells);
+      const orphans = this.orphans.map((key) => edits.all[key]);
+      const unplaced = applyEdits(notebook, this.cells, orphans);
       const name = source.split("/").at(-1);
       saveFile(name, `${JSON.stringify(notebook, null, 1)}\n`);
-      const edited = this.cells.filter((cell) => cell.text !== cell.original).length;
-      this.say(`Downloaded ${name} with ${plural(edited, "edit")}.`);
+      const edited = this.cells.filter((cell) => cell.isEdited).length + orphans.length;
+      const note = unplaced ? ` The book has changed, so you will find ${plural(unplaced, "edit")} at the end.` : "";
+      this.say(`Downloaded ${name} with ${plural(edited, "edit")}.${note}`);
+      if (unplaced) this.bar.scrollIntoView({ block: "center" });
     } catch (error) {
       this.say(`The notebook was not downloaded: ${error.message}.`);
+      this.bar.scrollIntoView({ block: "center" });
     }
   }
 
@@ -248,9 +287,9 @@ export class Page {
   }
 
   discardAll() {
-    this.say("The original code has been restored.");
+    this.say("The book’s code has been restored. Your answers are unchanged.");
     (this.live ? this.all : this.first).focus();
-    this.restore(this.cells);
+    this.restore(this.bookCells);
   }
 
   async load(names, cell) {

@@ -6,7 +6,8 @@ const [SAVED, NEW] = ["/bytecode/saved", "/bytecode/new"]; // see tools/live/sit
 /** Download the archive that tools.live.archive.packed has made, and return its files as [name, bytes]. */
 export async function fetchBook(url) {
   const response = await fetch(url);
-  if (!response.ok) throw new Error(`${url} could not be loaded (status ${response.status})`);
+  const advice = "Reload this page, because the book may have been updated";
+  if (!response.ok) throw new Error(`${url} could not be loaded (status ${response.status}). ${advice}`);
   const inflated = response.body.pipeThrough(new DecompressionStream("gzip"));
   const bytes = new Uint8Array(await new Response(inflated).arrayBuffer());
   let offset = bytes.indexOf("\n".charCodeAt(0)) + 1;
