@@ -1,7 +1,8 @@
 """A target-tracking autoscaler, and a model of the fleet that it controls.
 
-The algorithm is the core of the Kubernetes Horizontal Pod Autoscaler. The rest of the
-package adds multiple metrics, scaling rate limits, schedules and leader election.
+The algorithm is the core of the Kubernetes Horizontal Pod Autoscaler.
+``lessons.operations.autoscaling`` adds multiple metrics, scaling rate limits, schedules
+and leader election.
 """
 
 from collections import deque

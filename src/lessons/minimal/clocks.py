@@ -1,7 +1,7 @@
 """Clock offsets, three logical clocks and the Chandy-Lamport snapshot.
 
-All state is in memory, so a node must not restart. The rest of the package adds an
-NTP client and server, checks on received timestamps, and concurrent snapshots.
+All state is in memory, so a node must not restart. ``lessons.foundations.clocks`` adds
+an NTP client and server, checks on received timestamps, and concurrent snapshots.
 """
 
 from collections.abc import Callable, Sequence

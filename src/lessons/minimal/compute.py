@@ -1,7 +1,8 @@
 """MapReduce: a master and workers that count words (Dean and Ghemawat 2004).
 
-The job survives failed and slow workers. The rest of the package adds other programs,
-a file system, data locality, resource accounting, lineage and master failover.
+The job survives failed and slow workers. ``lessons.dataflow.compute`` adds other
+programs, a file system, data locality, resource accounting, lineage and master
+failover.
 """
 
 from collections import defaultdict

@@ -1,7 +1,8 @@
 """A configuration service with staged rollouts and automatic rollback.
 
-One server manages one integer for a fixed fleet of agents. The rest of the package
-adds replication, many items, access control, schemas, watches and feature flags.
+One server manages one integer for a fixed fleet of agents.
+``lessons.agreement.configuration`` adds replication, many items, access control,
+schemas, watches and feature flags.
 """
 
 from collections.abc import Sequence

@@ -1,7 +1,8 @@
 """A key-value store with one leader, asynchronous followers and session tokens.
 
-The leader never changes, and the log is never compacted. The rest of the package adds
-shards, retries, argument checks and size limits.
+The leader never changes, and the log is never compacted.
+``lessons.replication.consistency_models`` adds shards, retries, argument checks and
+size limits.
 """
 
 from collections.abc import Sequence

@@ -1,7 +1,8 @@
 """State-based CRDTs (Shapiro et al. 2011), and a replica that gossips them.
 
-Every state is immutable: an update or a merge returns a new state. The rest of the
-package adds deltas, operation-based replication, maps, text and input validation.
+Every state is immutable: an update or a merge returns a new state.
+``lessons.replication.crdts`` adds deltas, operation-based replication, maps, text and
+input validation.
 """
 
 from collections.abc import Callable

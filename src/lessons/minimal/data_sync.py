@@ -1,8 +1,9 @@
 """Multi-leader replication for devices that accept writes while offline.
 
 Conflicts are detected with version vectors (Parker et al. 1983), and devices exchange
-records through a change feed, as in CouchDB. The rest of the package adds automatic
-conflict resolution, tombstone collection, Merkle trees and recovery from backups.
+records through a change feed, as in CouchDB. ``lessons.replication.data_sync`` adds
+automatic conflict resolution, tombstone collection, Merkle trees and recovery from
+backups.
 """
 
 from lessons.node import Node, TimedOut, message

@@ -1,7 +1,8 @@
 """A linear pipeline with bounded queues and credit-based flow control.
 
-It tolerates lost, duplicated and reordered messages, but not crashes. The rest of
-the package adds durable sources, fan-out, joins and end-to-end acknowledgements.
+It tolerates lost, duplicated and reordered messages, but not crashes.
+``lessons.dataflow.event_processing`` adds durable sources, fan-out, joins and
+end-to-end acknowledgements.
 """
 
 from collections import Counter, deque

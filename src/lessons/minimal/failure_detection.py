@@ -1,8 +1,8 @@
 """SWIM group membership for a fixed list of members.
 
 The protocol is that of Das, Gupta and Motivala (2002), except that a member that was
-declared dead may return. The rest of the package adds joining, leaving, anti-entropy,
-Lifeguard and a limit on the size of messages.
+declared dead may return. ``lessons.foundations.failure_detection`` adds joining,
+leaving, anti-entropy, Lifeguard and a limit on the size of messages.
 """
 
 from math import ceil, log

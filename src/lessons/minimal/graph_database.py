@@ -1,7 +1,8 @@
 """A partitioned graph with batched traversals and Pregel supersteps.
 
-The graph is read-only, and its vertices have no properties. The rest of the package
-adds properties, Cypher queries, transactions, migration and checkpoints.
+The graph is read-only, and its vertices have no properties.
+``lessons.storage.graph_database`` adds properties, Cypher queries, transactions,
+migration and checkpoints.
 """
 
 from collections import Counter, defaultdict

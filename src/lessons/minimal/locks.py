@@ -2,7 +2,7 @@
 
 Leases follow Gray and Cheriton (1989), and fencing follows Chubby's sequencers
 (Burrows 2006, section 2.4). There is one server, one exclusive lock and one document.
-The rest of the package adds replication, wait queues, shared locks and Redlock.
+``lessons.agreement.locks`` adds replication, wait queues, shared locks and Redlock.
 """
 
 from dataclasses import dataclass

@@ -1,7 +1,8 @@
 """Data-parallel training of a line, by parameter server, all-reduce or sharding.
 
-The set of workers is fixed, and a crash stops the training. The rest of the package
-adds momentum, bounded staleness, checkpoints, elastic membership and model serving.
+The set of workers is fixed, and a crash stops the training.
+``lessons.dataflow.machine_learning`` adds momentum, bounded staleness, checkpoints,
+elastic membership and model serving.
 """
 
 from collections import defaultdict

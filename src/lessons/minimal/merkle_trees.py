@@ -1,8 +1,8 @@
 """Merkle trees: inclusion proofs for a list, and anti-entropy for a key-value store.
 
 The tree over a list follows RFC 6962, section 2.1, and the repair protocol follows
-Dynamo (DeCandia et al. 2007, section 4.7). The rest of the package adds cached hashes
-for lists, consistency proofs, snapshots, deletion and expiry.
+Dynamo (DeCandia et al. 2007, section 4.7). ``lessons.foundations.merkle_trees`` adds
+cached hashes for lists, consistency proofs, snapshots, deletion and expiry.
 """
 
 import hashlib

@@ -1,8 +1,8 @@
 """A monitor and a notifier, modelled on Prometheus and Alertmanager.
 
-Rules are Python predicates on the latest scrape, and there is a single receiver. The
-rest of the package adds stored time series, PromQL, routing, inhibition, replication
-and the removal of old log entries.
+Rules are Python predicates on the latest scrape, and there is a single receiver.
+``lessons.operations.monitoring`` adds stored time series, PromQL, routing, inhibition,
+replication and the removal of old log entries.
 """
 
 from collections.abc import Callable, Sequence

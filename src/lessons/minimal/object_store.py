@@ -1,8 +1,8 @@
 """An object store with a 4 + 2 Reed-Solomon code, on six fixed disks.
 
-A put writes fragments to new files, and then commits one metadata record. The rest
-of the package adds gateways, placement, deletes, listing, versioning and multipart
-uploads, and copes with duplicated messages and full disks.
+A put writes fragments to new files, and then commits one metadata record.
+``lessons.storage.object_store`` adds gateways, placement, deletes, listing, versioning
+and multipart uploads, and copes with duplicated messages and full disks.
 """
 
 from collections.abc import Sequence

@@ -1,7 +1,8 @@
 """Single-decree Paxos: several nodes agree on one value (Lamport 1998, 2001).
 
-The set of acceptors is fixed, and a node whose disk is full simply stops. The rest of
-the package adds a replicated log (Multi-Paxos) and Ben-Or's randomised algorithm.
+The set of acceptors is fixed, and a node whose disk is full simply stops.
+``lessons.agreement.paxos`` adds a replicated log (Multi-Paxos) and Ben-Or's randomised
+algorithm.
 """
 
 from collections.abc import Iterable, Sequence

@@ -1,7 +1,8 @@
 """Kademlia among honest peers (Maymounkov and Mazières 2002).
 
-Values are kept in memory, never expire, and should be written only once. The rest of
-the package adds versions, expiry, caching, storage limits and address verification.
+Values are kept in memory, never expire, and should be written only once.
+``lessons.partitioning.peer_to_peer`` adds versions, expiry, caching, storage limits and
+address verification.
 """
 
 from collections import defaultdict

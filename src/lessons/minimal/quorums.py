@@ -1,8 +1,9 @@
 """A leaderless replicated register: quorum reads and writes with read repair.
 
 This is the complete algorithm of Attiya, Bar-Noy and Dolev (1995), in the
-multi-writer form of Lynch and Shvartsman (1997). It stores a single value. The rest
-of the package adds many keys, concurrent versions, hinted handoff and anti-entropy.
+multi-writer form of Lynch and Shvartsman (1997). It stores a single value.
+``lessons.replication.quorums`` adds many keys, concurrent versions, hinted handoff and
+anti-entropy.
 """
 
 from collections.abc import Sequence

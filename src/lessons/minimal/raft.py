@@ -1,6 +1,6 @@
 """Raft: leader election and log replication (Ongaro and Ousterhout, 2014, Figure 2).
 
-Comments cite the sections of that paper. The rest of the package adds snapshots,
+Comments cite the sections of that paper. ``lessons.agreement.raft`` adds snapshots,
 membership changes, pre-vote, batching, fast reads and the handling of disk errors.
 """
 

@@ -1,7 +1,8 @@
 """A linearizable key-value store on Raft (Ongaro's thesis, chapter 6).
 
-The rest of the package adds reads that bypass the log, transactions, expiring keys,
-watches, snapshots, the expiry of sessions and the validation of commands.
+``lessons.agreement.replicated_kv`` adds reads that bypass the log, transactions,
+expiring keys, watches, snapshots, the expiry of sessions and the validation of
+commands.
 """
 
 import json

@@ -1,7 +1,8 @@
 """A cluster scheduler with dominant resource fairness (Ghodsi et al. 2011).
 
-It survives failed workers, and preempts tasks for more urgent ones. The rest of the
-package adds dependencies, quotas, ageing, reservations, failover and cron.
+It survives failed workers, and preempts tasks for more urgent ones.
+``lessons.operations.scheduler`` adds dependencies, quotas, ageing, reservations,
+failover and cron.
 """
 
 from collections.abc import Iterable

@@ -1,8 +1,8 @@
 """A search engine: an inverted index, BM25, immutable segments and scatter-gather.
 
-Segments are kept in memory, and are rebuilt from the log after a crash. The rest of
-the package adds stemming, phrases, a query parser, segment files, log truncation,
-networking and replication.
+Segments are kept in memory, and are rebuilt from the log after a crash.
+``lessons.storage.search`` adds stemming, phrases, a query parser, segment files, log
+truncation, networking and replication.
 """
 
 import heapq

@@ -1,8 +1,8 @@
 """A service registry with leases, health checks and watches, and its clients.
 
 There is one service and one registry, which keeps its state in memory. An instance's
-name is also its address. The rest of the package adds replication, remote probes
-and operator overrides.
+name is also its address. ``lessons.operations.service_registry`` adds replication,
+remote probes and operator overrides.
 """
 
 from collections import deque

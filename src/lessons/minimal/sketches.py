@@ -1,8 +1,8 @@
 """Four mergeable sketches, and two nodes that aggregate them over a network.
 
 Each sketch is a fixed-size list of integers, ``cells``. Only sketches with equal
-parameters may be merged. The rest of the package checks this, and adds bit packing,
-sparse encodings and serialisation.
+parameters may be merged. ``lessons.replication.sketches`` checks this, and adds bit
+packing, sparse encodings and serialisation.
 """
 
 from copy import deepcopy

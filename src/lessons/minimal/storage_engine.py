@@ -1,8 +1,9 @@
 """A log-structured merge-tree (LSM tree) that survives power failures.
 
 It has a write-ahead log, a memtable, SSTables, a manifest and full compaction. It
-must be the only user of its disk, and must be reopened after any disk error. The rest
-of the package adds block indexes, Bloom filters, levels, snapshots and group commit.
+must be the only user of its disk, and must be reopened after any disk error.
+``lessons.storage.storage_engine`` adds block indexes, Bloom filters, levels, snapshots
+and group commit.
 """
 
 import heapq

@@ -1,8 +1,8 @@
 """A time-series database on one node: a label index, compressed chunks and a log.
 
 Each series must be written in time order, with timestamps from 0 to 2**62. The
-database must be reopened after a disk error. The rest of the package adds blocks,
-retention, out-of-order samples, PromQL and replication.
+database must be reopened after a disk error. ``lessons.storage.time_series`` adds
+blocks, retention, out-of-order samples, PromQL and replication.
 """
 
 import json

@@ -1,6 +1,6 @@
 """Durable execution of sequential workflows, by replay (Burckhardt et al. 2021).
 
-The rest of the package adds signals, parallel branches, failed activities,
+``lessons.operations.workflow`` adds signals, parallel branches, failed activities,
 cancellation, version markers, continue-as-new, caching and replication.
 """
 
