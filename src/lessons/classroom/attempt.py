@@ -14,6 +14,8 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.classroom.exercise import FIXED_SEED, Exercise, Sample
 from lessons.classroom.expect import CheckFailed
+from lessons.node.awaits import check_awaits
+from lessons.node.errors import ForgottenAwait
 
 if TYPE_CHECKING:
     from lessons.trace import Trace
@@ -53,6 +55,7 @@ def outcomes(exercise: Exercise, attempt: Any, seed: int = 0) -> list[Outcome]:
     """Run every check on ``attempt``. Exceptions become failed outcomes."""
     found: list[Outcome] = []
     try:
+        check_awaits(attempt)
         for sample in exercise.checks(attempt, Random(seed)):
             found.append(_outcome(sample, attempt))
     except (Exception, SystemExit) as error:
@@ -82,6 +85,8 @@ def _failed(claim: str, error: BaseException, attempt: Any) -> Outcome:
 
 def _location(error: BaseException, module: str | None) -> str:
     """Describe the innermost line of the reader's module that led to an exception."""
+    if isinstance(error, ForgottenAwait):
+        return f"In line {error.lineno}:\n    {(error.text or '').strip()}"
     for cause in _causes(error):
         if isinstance(cause, CheckFailed):
             continue
@@ -105,6 +110,8 @@ def _causes(error: BaseException) -> Iterator[Any]:
 def _words(error: BaseException) -> str:
     """Format an exception, removing memory addresses so that output is stable."""
     text = re.sub(r" at 0x[0-9a-fA-F]+", "", str(error)).strip()
+    if isinstance(error, ForgottenAwait):
+        return error.msg
     if isinstance(error, CheckFailed):
         return f"\n\n{text}"  # A list, which starts a new paragraph.
     if isinstance(error, AssertionError):

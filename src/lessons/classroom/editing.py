@@ -26,6 +26,7 @@ from typing import Any
 from lessons.chapters import full_name, listing_module
 from lessons.classroom.browser_limits import skip_unsupported_cells
 from lessons.classroom.sections import defined_names, select
+from lessons.node.awaits import check_awaits
 
 MAGIC = "%%minimal"
 LOAD_EXTENSION = "%load_ext lessons.classroom"
@@ -178,6 +179,7 @@ def _execute(name: str, source: str) -> ModuleType:
     linecache.cache[module.__file__] = (len(source), None, lines, module.__file__)
     _install(module)
     exec(code, vars(module))
+    check_awaits(module)
     return module
 
 

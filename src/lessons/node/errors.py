@@ -14,6 +14,10 @@ class ProtocolUsageError(LessonsError):
     """Protocol code used the node API incorrectly. The message says how to fix it."""
 
 
+class ForgottenAwait(ProtocolUsageError, SyntaxError):
+    """Code calls an ``async`` function, but neither awaits nor spawns the result."""
+
+
 class UnknownNode(ProtocolUsageError, KeyError):
     """A message, fault or check referred to a node that does not exist."""
 
@@ -30,10 +34,10 @@ class UnknownMessage(ProtocolUsageError, TypeError):
 
     def __init__(self, sender: str, sent: object) -> None:
         kind = type(sent).__name__
-        super().__init__(
-            f"{sender} sent {sent!r} of type {kind}, which is not a message: decorate "
-            f"class {kind} with @message and send an instance of it"
-        )
+        text = f"{sender} sent {sent!r} of type {kind}, which is not a message"
+        if kind != "coroutine":
+            text += f": decorate class {kind} with @message and send an instance of it"
+        super().__init__(text)
 
 
 class HandlerMissing(ProtocolUsageError, LookupError):

@@ -11,6 +11,8 @@ from pathlib import Path
 from traceback import format_exception
 from types import ModuleType
 
+from lessons.node.awaits import check_awaits
+from lessons.node.errors import ForgottenAwait
 from lessons.projects.misuse import misuses
 from lessons.projects.project import Project, ProjectError, find
 
@@ -24,6 +26,17 @@ def source(name: str, file: str) -> str:
     package = f"lessons.projects.{name}"
     text = (files(package) / file).read_text(encoding="utf-8")
     return text.replace(f"from {package}.messages import", "from messages import")
+
+
+def _modules_in(folder: Path) -> list[ModuleType]:
+    """Return the student's modules and packages that have been imported."""
+    return [
+        module
+        for name, module in list(sys.modules.items())
+        if str(getattr(module, "__file__", "")).startswith(
+            str(folder / name.partition(".")[0])
+        )
+    ]
 
 
 @dataclass
@@ -91,8 +104,8 @@ class Folder:
         """Run the student's file, which may import other modules from its folder.
 
         Raises:
-            ProjectError: If it raises an exception, lacks one of the classes, or
-                bypasses the simulator or imports the book's implementations.
+            ProjectError: If it raises an exception, lacks one of the classes, forgets
+                an ``await``, bypasses the simulator or imports the book's code.
         """
         path = self.path.resolve() / SOLUTION
         # The checks recognise messages by class, so the folder's copy must not be used.
@@ -108,6 +121,11 @@ class Folder:
             problems = list(misuses(path))
             if not problems:
                 exec(code, vars(module))
+                for each in _modules_in(path.parent):
+                    check_awaits(each)
+        except ForgottenAwait as error:
+            place = f"{Path(error.filename or '').name}, line {error.lineno}"
+            raise ProjectError(f"{place}: {error.msg}.") from None
         except (Exception, SystemExit) as error:
             frames = error.__traceback__ and error.__traceback__.tb_next
             details = "".join(format_exception(type(error), error, frames)).rstrip()

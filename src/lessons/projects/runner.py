@@ -221,6 +221,9 @@ def shrunk(failure: Failure, solution: ModuleType) -> Failure:
     if failure.trace is None or failure.name in NOT_SHRUNK:
         return failure
     if is_safety_check(case, failure.name):
+        # Other properties, such as termination, need not hold in a shortened run.
+        only = [each for each in case.sweep.checks if name_of(each) == failure.name]
+        case = replace(case, sweep=replace(case.sweep, final_checks=only))
         # Otherwise most of the budget would go on events that follow the violation.
         case = replace(case, until=failure.trace.end + 0.001)
     runs = min(MAX_SHRINK_RUNS, SHRINK_EVENTS // (len(failure.trace) + 1))
@@ -232,7 +235,8 @@ def shrunk(failure: Failure, solution: ModuleType) -> Failure:
     except (ShrinkingTooSlow, SystemExit):
         return failure
     found = small.failure
-    return _describe(found.finding, small.result.sim, failure.source, found.case)
+    shorter = _describe(found.finding, small.result.sim, failure.source, found.case)
+    return shorter if shorter.name == failure.name else failure
 
 
 def _stopping_endless_loops() -> AbstractContextManager[None]:

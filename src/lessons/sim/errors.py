@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from collections import Counter
 from collections.abc import Iterator, Sequence
 from types import MethodType
@@ -10,6 +11,10 @@ from typing import Any
 from lessons.node import LessonsError, Task
 from lessons.node.runtime import TimerHandle
 from lessons.trace import Trace
+
+#: How Python's errors, and ours, name a coroutine that was used as a value.
+STRAY_COROUTINE = re.compile(r"(?<![<\w])coroutine\b")
+AWAIT_HINT = ". Did you forget `await`?"
 
 
 class EndlessRun(LessonsError):
@@ -43,6 +48,14 @@ class RunIsOver(LessonsError):
             f"this run ended at {trace.end:g} s, when {name} was violated: create a "
             "new Simulation"
         )
+
+
+def suggest_await(error: Exception) -> None:
+    """Extend the message of an error that a coroutine caused in place of its result."""
+    match error:
+        case TypeError(args=[str(text)]) | AttributeError(args=[str(text)]):
+            if STRAY_COROUTINE.search(text):
+                error.args = (text.removesuffix(AWAIT_HINT) + AWAIT_HINT,)
 
 
 def busiest(log: Sequence[Any]) -> str:

@@ -21,6 +21,7 @@ from math import inf
 from typing import Any
 
 from lessons.node.errors import DiskFailed
+from lessons.sim.errors import suggest_await
 
 Entry = tuple[Any, ...]
 # An event's action, which may return a follow-up event.
@@ -137,6 +138,7 @@ def is_scheduled_last(event: Entry) -> bool:
 
 def annotate_error(error: Exception, host: Any) -> None:
     """Add a note to an exception that names the node on which it was raised."""
+    suggest_await(error)
     if host is not None and not isinstance(error, Halt):
         error.add_note(f"(in an event of node {host.name})")
         if isinstance(error, DiskFailed):

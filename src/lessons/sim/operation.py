@@ -8,7 +8,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 
 from lessons.node import Cancelled, Future, check_seconds
 from lessons.node.errors import DiskFailed
-from lessons.sim.errors import EndlessRun, RunIsOver, busiest
+from lessons.sim.errors import EndlessRun, RunIsOver, busiest, suggest_await
 from lessons.sim.event_loop import TIME
 
 if TYPE_CHECKING:
@@ -45,6 +45,7 @@ def complete(
             except (Cancelled, DiskFailed):
                 raise
             except Exception as error:  # An uncaught error would end the whole run.
+                suggest_await(error)
                 outcome.fail(error)
 
         task = node.spawn(request())
