@@ -10,14 +10,14 @@ from pathlib import Path
 PROGRAM = """
 import sys
 from IPython.core.interactiveshell import InteractiveShell
-from lessons.classroom.browser_limits import skip_unsupported_cells
+from lessons.classroom.stopped import handle_errors
 
 class Shell(InteractiveShell):
     def _showtraceback(self, kind, error, lines):
         print("Traceback:", kind.__name__)
 
 shell = Shell.instance()
-skip_unsupported_cells(shell)
+handle_errors(shell, in_browser=True)
 sys.modules["numpy"] = None
 for cell in ["import numpy; a = 1", "b = a", "b", "misspelt", "import nunpy"]:
     shell.run_cell(cell, store_history=True)

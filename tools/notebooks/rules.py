@@ -25,6 +25,7 @@ from tools.notebooks.shape import (
 )
 
 MAX_LINES = 40
+MAX_EXPERIMENT_LINES = 55  # For a cell that sets up a whole simulation.
 # Patterns are written so that this file does not match itself. The notebooks hold many
 # megabytes of output, which is scanned much faster if each branch of a pattern starts
 # with a literal character and only then looks behind.
@@ -104,8 +105,9 @@ def _check_source(cell: Cell) -> Iterator[str]:
         lines -= 1  # The line with the magic is not part of the listing.
     if not source.strip():
         yield "is empty"
-    if lines > MAX_LINES:
-        yield f"has {lines} lines; the limit is {MAX_LINES}"
+    limit = MAX_EXPERIMENT_LINES if "Simulation(" in source else MAX_LINES
+    if lines > limit:
+        yield f"has {lines} lines; the limit is {limit}"
     if MACHINE_PATH.search(source):
         yield "names a path of this machine"
     if re.search(r"\b(?:Quiz|Prediction)\(", source):

@@ -30,7 +30,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from lessons.check.check_result import CheckResult, first_failure
 from lessons.check.explore import ExplorationResult, Explorer
 from lessons.check.sweeps.case import Case, FinalCheck, Seed, Sweep
-from lessons.check.sweeps.verdict import CaseResult, judge
+from lessons.check.sweeps.verdict import judge
 
 if TYPE_CHECKING:
     from lessons.sim import Simulation
@@ -206,20 +206,21 @@ class SimulationCheck:
 
         Each is the name of an invariant, a final check or an exception class.
         """
-        found = (result.finding for result in self._results(version))
+        found = (result.finding for result in map(judge, self.cases(version)))
         return tuple(dict.fromkeys(each.name for each in found if each))
 
     def failure(self, version: Any) -> Failure | None:
         """Return a version's first failing run, or None."""
-        for result in self._results(version):
+        for result in map(judge, self.cases(version)):
             if result.finding:
                 trace = None if result.sim is None else result.trace
                 return Failure(result.finding.name, result.finding.reason, trace)
         return None
 
-    def _results(self, version: Any) -> Iterator[CaseResult]:
+    def cases(self, version: Any) -> Iterator[Case]:
+        """Return the runs of a version, one per seed."""
         sweep = Sweep(partial(self._simulation, version), self.until, self.final_checks)
-        return (judge(Case(sweep, seed)) for seed in self._seeds)
+        return (Case(sweep, seed) for seed in self._seeds)
 
     def run(
         self, version: Any, seed: Seed | None = None, *, to_the_end: bool = False

@@ -9,11 +9,12 @@
 >>> expect_call(max, [1, 3, 2], returns=3)
 
 :func:`show` prints the source of a definition, and :func:`recorded` shows the stored
-results of a benchmark.
+results of a benchmark. :func:`check_edit` searches for a failure of an edited listing.
 """
 
 from lessons.classroom.benchmark_results import NotRecorded, recorded
 from lessons.classroom.designs import WrongDesigns, wrong_designs
+from lessons.classroom.edit_report import EditReport, check_edit
 from lessons.classroom.editing import load_ipython_extension
 from lessons.classroom.exercise import BadExercise, Exercise, NoExercise
 from lessons.classroom.expect import CheckFailed, expect_call, expect_equal
@@ -25,6 +26,7 @@ __all__ = [
     "BadExercise",
     "CheckFailed",
     "CheckReport",
+    "EditReport",
     "Exercise",
     "JupyterOnly",
     "NoExercise",
@@ -33,6 +35,7 @@ __all__ = [
     "Source",
     "WrongDesigns",
     "check",
+    "check_edit",
     "expect_call",
     "expect_equal",
     "load_ipython_extension",

@@ -11,16 +11,18 @@ from lessons.check.counterexamples import Failure
 from lessons.check.detection import detection_of
 from lessons.classroom.differences import design_diff
 from lessons.classroom.show import framed, highlight
-from lessons.trace import Faulted, Returned, Trace
+from lessons.trace.edits import edited_modules
 from lessons.viz import Mark, Style, play, widget
 from lessons.viz.draw import Scene
 from lessons.viz.html_helpers import escape
 from lessons.viz.markdown_html import code
-from lessons.viz.narration import Narrator
 from lessons.viz.player_data import slug
+from lessons.viz.retelling import steps
 
-MAX_STEPS = 7  # The number of captions that lead up to a violation.
-PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
+AFTER_AN_EDIT = (
+    "These designs now build on your edit. Their descriptions, and the rates of random "
+    "testing, are those of the book's code."
+)
 
 
 @dataclass(frozen=True)
@@ -40,6 +42,8 @@ class WrongDesigns:
     def html(self) -> str:
         """Return one collapsed section per design."""
         items = "\n".join(self._item(*pair) for pair in self.failures)
+        if edited_modules():
+            items = f'<p class="lesson-hint">{AFTER_AN_EDIT}</p>\n{items}'
         return f'<div class="lesson-designs">\n{items}\n</div>'
 
     def _item(self, design: Counterexample, failure: Failure | None) -> str:
@@ -49,6 +53,10 @@ class WrongDesigns:
         difference = highlight(changes, "diff")
         violated = ", ".join(design.verdict(design.correct))
         outcome = f"violates {violated} in" if violated else "passes"
+        subject = "The correct design"
+        if edited_modules():  # The failure may be only a stall, or a script's error.
+            subject = "Your edit"
+            outcome = f"does not pass ({violated}) in" if violated else outcome
         source = design.source.removesuffix(".")
         has_source = source not in ("", "this chapter")
         background = f" Background: {code(source)}." if has_source else ""
@@ -58,7 +66,7 @@ class WrongDesigns:
             f"<small>{escape(_summary(design, failure))}</small></summary>\n"
             f"{framed(escape(caption), difference)}\n"
             f"{self._run(design, failure) if failure else ''}\n"
-            f"<p>The correct design {escape(outcome)} the same case."
+            f"<p>{subject} {escape(outcome)} the same case."
             f"{background}</p></details>"
         )
 
@@ -74,7 +82,7 @@ class WrongDesigns:
             caption=sentence,
             id=slug(f"wrong {design.title}"),
             style=self.style,
-            marks=[*_steps(trace, self.style), Mark(len(trace) - 1, sentence)],
+            marks=[*steps(trace, self.style), Mark(len(trace) - 1, sentence)],
             layout=self.layout,
             opening=True,
         )
@@ -100,24 +108,11 @@ def _legend(design: Counterexample, changes: str) -> str:
     return f"− {wrong}; + {correct}"
 
 
-def _steps(trace: Trace, style: Style) -> list[Mark]:
-    """Caption the start of a run, and its last faults and completed operations."""
-    narrator = Narrator(trace.events, style, {})
-    marks = []
-    for event in trace.events[1:-1]:
-        words = narrator.sentences.get(event.index) or event.sentence()
-        is_fault = isinstance(event, Faulted) and not event.is_request
-        if is_fault or isinstance(event, Returned):
-            actor = event.node.title() if event.node in PEOPLE else event.node
-            sentence = f"{actor} {words}".strip().removesuffix(".")
-            text = f"At {event.time:.3f} s: {sentence}."
-            marks.append(Mark(event.index, text))
-    return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
-
-
 def _summary(design: Counterexample, failure: Failure | None) -> str:
     if failure is None:
         return "With the present code, it passes."
+    if edited_modules() and failure.name != design.invariant:
+        return f"With the present code, it fails with {failure.name}."
     detection = detection_of(design.naive)
     rate = f" Random testing: {detection}." if detection else ""
     if detection and not detection.sweeps:

@@ -24,12 +24,17 @@ from types import ModuleType
 from typing import Any
 
 from lessons.chapters import full_name, listing_module
-from lessons.classroom.browser_limits import skip_unsupported_cells
-from lessons.classroom.sections import defined_names, select
-from lessons.node.awaits import check_awaits
+from lessons.classroom.sections import changed_names, defined_names, select
+from lessons.classroom.stopped import UnusableEdit, handle_errors
+from lessons.trace.edits import EDITED, rebuilt
 
 MAGIC = "%%minimal"
 LOAD_EXTENSION = "%load_ext lessons.classroom"
+#: The full implementations that import their chapter's listing.
+BUILT_ON_LISTING = {
+    "agreement/byzantine": ("lessons.agreement.byzantine.",),
+    "agreement/isolation": ("lessons.agreement.isolation.",),
+}
 
 #: For each chapter, the reader's text for each section that differs from the file.
 _edits: dict[str, dict[range, str]] = {}
@@ -45,11 +50,10 @@ def load_ipython_extension(shell: Any) -> None:
         run_listing(arguments, text, shell.user_ns)
 
     shell.register_magic_function(minimal, "cell")
-    if sys.platform == "emscripten":
-        skip_unsupported_cells(shell)
+    handle_errors(shell, in_browser=sys.platform == "emscripten")
 
 
-def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> None:
+def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> bool:
     """Use ``text`` as a section of the minimal module, and define the section's names.
 
     If the edited module fails to compile or import, the error is raised and the
@@ -61,16 +65,19 @@ def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> None:
         text: The code of the section, indented as in the file.
         namespace: The notebook's global variables.
 
+    Returns:
+        Whether the code in use has changed.
+
     Raises:
         ValueError: ``arguments`` does not name a chapter and a section.
         LookupError: The file has no such section.
+        UnusableEdit: The chapter's other code cannot be imported with this text.
     """
     name, _, selector = arguments.strip().partition(" ")
     chapter = full_name(name)
     if chapter is None or not selector:
         raise ValueError(f"expected '{MAGIC} CHAPTER SECTION', got {arguments!r}")
-    slug = chapter.partition("/")[2]
-    original = _original(slug)
+    original = _original(chapter)
     span = select(original, selector.strip())
 
     text = text.rstrip().lstrip("\n")
@@ -79,7 +86,7 @@ def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> None:
     if text.splitlines() == original.splitlines()[span.start : span.stop]:
         del edits[span]
     source = _apply(edits, original)
-    module = import_module(listing_module(slug))
+    module = import_module(listing_module(chapter))
     if edits != previous:
         module = _reload(chapter, module, source, namespace)
         _edits[chapter] = edits
@@ -92,6 +99,7 @@ def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> None:
     )
     names = defined_names(source, range(start, start + len(text.splitlines())))
     namespace.update({key: vars(module)[key] for key in names & vars(module).keys()})
+    return edits != previous
 
 
 def restore_listings() -> None:
@@ -102,6 +110,19 @@ def restore_listings() -> None:
         source = _original(slug)
         _reload(chapter, module, source, vars(sys.modules["__main__"]))
         del _edits[chapter]
+
+
+def edited_sections(chapter: str) -> tuple[str, ...]:
+    """Return the names of a chapter's edited definitions, such as "Ring.add"."""
+    if not is_edited(chapter):
+        return ()
+    return changed_names(*versions(chapter)) or (listing_module(chapter),)
+
+
+def versions(chapter: str) -> tuple[str, str]:
+    """Return the source of a chapter's listing: the book's, and the one in use."""
+    original = _original(chapter)
+    return original, _apply(_edits.get(chapter, {}), original)
 
 
 def is_edited(chapter: str) -> bool:
@@ -129,9 +150,18 @@ def _swap(chapter: str, modules: Mapping[str, ModuleType]) -> dict[str, ModuleTy
     """Install other modules for a listing and its users, and return the old ones."""
     package = chapter.replace("/", ".")
     listing = listing_module(chapter.partition("/")[2])
-    users = (f"{listing}.", f"lessons.{package}.study.", f"exercises.{package}.")
+    users: tuple[str, ...] = (
+        f"{listing}.",
+        f"lessons.{package}.study.",
+        f"exercises.{package}.",
+    )
+    users += BUILT_ON_LISTING.get(chapter, ())
     names = [name for name in sys.modules if f"{name}.".startswith(users)]
     old = {name: sys.modules.pop(name) for name in names}
+    for name in names:  # Otherwise "from parent import child" would find the old one.
+        parent, _, child = name.rpartition(".")
+        if parent in sys.modules:
+            vars(sys.modules[parent]).pop(child, None)
     sys.modules.update(modules)
     for module in modules.values():
         _install(module)
@@ -156,31 +186,40 @@ def _reload(
     chapter: str, module: ModuleType, source: str, namespace: dict[str, Any]
 ) -> ModuleType:
     """Replace the module and its users, and update the notebook's references."""
-    old = _swap(chapter, {})
+    is_restored = source == _original(chapter) and is_edited(chapter)
+    old = _swap(chapter, _unedited[chapter] if is_restored else {})
     try:
-        edited = _execute(module.__name__, source)
+        if not is_restored:
+            _execute(module.__name__, source)
         # Exercises are loaded by path, when they are next checked.
-        new = {name: import_module(name) for name in old if name.startswith("lessons.")}
+        new = {name: _import(name) for name in old if name.startswith("lessons.")}
     except BaseException:
         _swap(chapter, old)
         raise
     if not is_edited(chapter):
         _unedited[chapter] = old
     _rebind(namespace, [(old[name], new[name]) for name in new])
-    return edited
+    return new[module.__name__]
 
 
-def _execute(name: str, source: str) -> ModuleType:
+def _import(name: str) -> ModuleType:
+    """Import one of the listing's users, which a new edit may no longer suit."""
+    try:
+        return import_module(name)
+    except Exception as error:
+        raise UnusableEdit(error) from error
+
+
+def _execute(name: str, source: str) -> None:
     """Create a module from source that tracebacks and ``inspect`` can display."""
     module = ModuleType(name)
-    module.__file__ = f"{name.replace('.', '/')}.py (edited)"
+    module.__file__ = f"{name.replace('.', '/')}.py{EDITED}"
+    rebuilt.add(name)
     code = compile(source, module.__file__, "exec", dont_inherit=True)
     lines = source.splitlines(keepends=True)
     linecache.cache[module.__file__] = (len(source), None, lines, module.__file__)
     _install(module)
     exec(code, vars(module))
-    check_awaits(module)
-    return module
 
 
 def _install(module: ModuleType) -> None:

@@ -52,6 +52,17 @@ def defined_names(source: str, span: range) -> set[str]:
     return names
 
 
+def changed_names(before: str, after: str) -> tuple[str, ...]:
+    """Return the innermost definitions that differ between two versions of a module."""
+    old, new = (
+        {name: selected_text(source, name) for name in _spans_by_name(source)}
+        for source in (before, after)
+    )
+    changed = [name for name in old | new if old.get(name) != new.get(name)]
+    classes = {name.rpartition(".")[0] for name in changed}
+    return tuple(name for name in changed if name not in classes)
+
+
 @lru_cache(maxsize=8)  # A chapter selects many sections of the same module.
 def _spans_by_name(source: str) -> dict[str, range]:
     lines = source.splitlines()

@@ -17,6 +17,7 @@ from typing import Any
 
 from lessons.classroom.browser_limits import is_missing_server, missing_features
 from lessons.classroom.editing import LOAD_EXTENSION, MAGIC, run_listing
+from lessons.classroom.stopped import explain
 from lessons.page.dependencies import Step, names_in, prerequisites
 from lessons.page.errors import check_listing, place_of, problem_of
 from lessons.page.figures import figures
@@ -60,7 +61,8 @@ class Cells:
 
         Returns:
             The outputs in nbformat form. Any exception, including KeyboardInterrupt,
-            becomes the last output.
+            becomes an error output. After an edit, its "why" explains it, and the run
+            so far may follow it.
         """
         outputs = Outputs(lambda printed: on_progress({"printed": printed}))
         with (
@@ -79,7 +81,11 @@ class Cells:
                     outputs.result(value)
             except BaseException as error:
                 place = place_of(error, self._listings)
-                outputs.problem({**problem_of(error), "place": place})
+                problem = {**problem_of(error), "place": place}
+                sentence, player = explain(error) or ("", None)
+                outputs.problem({**problem, "why": sentence} if sentence else problem)
+                if player:
+                    outputs.display(player)
         return outputs.all
 
     async def _prepare(
@@ -149,7 +155,8 @@ class Cells:
         first_line, _, rest = source.partition("\n")
         if first_line.startswith(MAGIC):
             check_listing(rest, name)
-            run_listing(first_line.removeprefix(MAGIC), rest, self.main.__dict__)
+            if run_listing(first_line.removeprefix(MAGIC), rest, self.main.__dict__):
+                self._done.clear()  # Even earlier cells have used the old code.
             return None
         if source.strip() == LOAD_EXTENSION:  # Only IPython has to load the magic.
             return None

@@ -10,9 +10,9 @@ from types import TracebackType
 
 from lessons.classroom.browser_limits import missing_features
 from lessons.page.outputs import Output
+from lessons.trace.edits import EDITED
 
 CELL = "cell "  # The prefix of a cell's file name.
-EDITED = " (edited)"  # The suffix of the file name of an edited minimal module.
 STOPPED = "The cell was stopped."
 
 

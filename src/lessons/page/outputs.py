@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 import time
 from collections.abc import Callable
 from typing import Any
@@ -47,6 +48,8 @@ class Outputs:
         if not (self.all and self.all[-1].get("name") == name):
             self.all.append({"output_type": "stream", "name": name, "text": ""})
         self.all[-1]["text"] += text
+        if "\r" in text:  # As in Jupyter, a carriage return starts the line again.
+            self.all[-1]["text"] = re.sub(r"(?m)^.*\r(?=.)", "", self.all[-1]["text"])
 
     def _tell(self) -> None:
         """Report the end of the printed text, at most once per ``PAUSE``."""

@@ -25,6 +25,7 @@ from lessons.sim.operation import TIMEOUT, complete
 from lessons.sim.state import State
 from lessons.sim.world import World
 from lessons.trace import Trace, Violated
+from lessons.trace.edits import may_run_edit
 
 T = TypeVar("T")
 
@@ -68,9 +69,10 @@ class Simulation:
         links = network if isinstance(network, Network) else Network(network)
         self._world = World(seed, links, disk or DiskModel())
         self.set_invariants(invariants)
-        self._limit = limit
+        self.limit = limit
         self._halted = False
         self._running = False
+        self._follows_edit = may_run_edit()
         self._kinds: dict[str, type[Node]] = {}
         self.title = title
         #: Every fault scheduled or injected so far, from which the run can be replayed.
@@ -361,7 +363,7 @@ class Simulation:
             RunIsOver: If an invariant is violated.
             EndlessRun: If the event limit is reached.
         """
-        return complete(self, name, operation, timeout, self._limit)
+        return complete(self, name, operation, timeout, self.limit)
 
     def step(self) -> bool:
         """Run one event. Return False if none remains or an invariant is violated."""
@@ -370,8 +372,8 @@ class Simulation:
         return self._advance(self._world.step)
 
     def _run(self, until: float) -> bool:
-        if not self._world.run(until, self._limit):
-            raise EndlessRun(self.trace, self._limit, busiest(self._world.kernel.log))
+        if not self._world.run(until, self.limit):
+            raise EndlessRun(self.trace, self.limit, busiest(self._world.kernel.log))
         self._world.guard.check_all()
         return True
 
@@ -416,6 +418,7 @@ class Simulation:
             end=self.now,
             invariants=tuple(rule.rule for rule in world.rules),
             title=self.title,
+            edited=self._follows_edit and may_run_edit(self._kinds.values()),
         )
 
 

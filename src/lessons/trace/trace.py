@@ -12,6 +12,7 @@ from typing import TYPE_CHECKING, Any, TypeVar
 from lessons.node.plain_data import strict_equal
 from lessons.trace.causality import Causality
 from lessons.trace.decode import Decoder
+from lessons.trace.edits import may_run_edit
 from lessons.trace.encode import encode_run
 from lessons.trace.events import TraceEvent, Violated
 from lessons.trace.history import Operation, history
@@ -74,6 +75,8 @@ class Trace:
         end: The time at which the run ended, in virtual seconds.
         invariants: The invariants that were checked.
         title: A title for the run.
+        edited: Whether the run may depend on a reader's edit of a listing. By default,
+            whether any edit is in use.
     """
 
     def __init__(
@@ -87,6 +90,7 @@ class Trace:
         end: float = 0.0,
         invariants: tuple[InvariantInfo, ...] = (),
         title: str = "",
+        edited: bool | None = None,
     ) -> None:
         self._load = load
         self.nodes = dict(nodes)
@@ -96,6 +100,7 @@ class Trace:
         self.end = end
         self.title = title
         self.invariants = invariants
+        self.edited = may_run_edit() if edited is None else edited
 
     @classmethod
     def of(cls, events: Sequence[TraceEvent], **facts: Any) -> Trace:
@@ -171,6 +176,7 @@ class Trace:
             end=self.end,
             invariants=(*self.invariants, check),
             title=self.title,
+            edited=self.edited,
         )
 
     def history(self) -> tuple[Operation, ...]:

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from lessons.viz.alt_text import alt_text, counted
+from lessons.viz.alt_text import alt_text, counted, verdict_of
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.player_data import Mark
 from lessons.viz.spacetime_svg import picture
@@ -40,6 +40,9 @@ class Diagram:
     ) -> None:
         self.trace = trace
         self.caption = caption
+        if trace.edited:
+            self.caption = f"With your edit, {verdict_of(trace).removesuffix('.')}."
+            marks = ()
         self._svg = picture(trace, style, marks)
 
     def __repr__(self) -> str:

@@ -6,6 +6,7 @@ import sys
 from io import BytesIO
 from typing import TYPE_CHECKING, Any
 
+from lessons.trace.edits import prepared
 from lessons.viz.html_helpers import escape, image
 
 if TYPE_CHECKING:
@@ -19,8 +20,8 @@ class Picture:
 
     def __init__(self, png: bytes, alt: str, caption: str) -> None:
         self.png = png
-        self.alt = alt
-        self.caption = caption
+        self.alt = prepared(alt)
+        self.caption = prepared(caption)
 
     def __repr__(self) -> str:
         return f"Picture({self.alt!r})"

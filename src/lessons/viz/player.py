@@ -13,6 +13,7 @@ from lessons.viz.draw import Scene
 from lessons.viz.draw.render import to_svg
 from lessons.viz.html_helpers import STILL_NOTE, escape, folded, image, script_data
 from lessons.viz.player_data import Mark, PlayerData, Prediction
+from lessons.viz.retelling import retold
 from lessons.viz.spacetime_svg import picture
 from lessons.viz.style import Style
 
@@ -57,9 +58,11 @@ class Player:
             parts += cut_in_the_middle(self.scene.lines(number), share)
         return "\n".join(parts)
 
-    def svg(self) -> str:
-        """Return a space-time diagram of the first run as SVG."""
-        return picture(self.scene.traces[0], self.scene.style, self.scene.marks_of(0))
+    def svg(self, run: int = 0) -> str:
+        """Return a space-time diagram of a run, by default the first, as SVG."""
+        return picture(
+            self.scene.traces[run], self.scene.style, self.scene.marks_of(run)
+        )
 
     def html(self) -> str:
         """Return the static figure and transcripts, with the data for player.js."""
@@ -129,16 +132,17 @@ class Player:
 
         A player without a scene starts with a space-time diagram of the run.
         """
-        trace = self.scene.traces[0]
         marks = self.scene.marks_of(0)
-        event: Any = marks[-1].event if marks else len(trace.events)
+        last: Any = marks[-1].event if marks else len(self.scene.traces[0])
+        run, event = self.scene.opens_at or (0, last)
+        trace = self.scene.traces[run]
         stills = []
         for scene in self.scene.scenes:
             frame = scene.frame_at(trace, event)
             alt = ". ".join([scene.title or self.scene.title, *frame.describe()])
             stills.append((to_svg(frame), alt))
         if not stills:
-            stills.append((self.svg(), f"{self.scene.title}. {alt_text(trace)}"))
+            stills.append((self.svg(run), f"{self.scene.title}. {alt_text(trace)}"))
         return "".join(image(svg.encode(), "image/svg+xml", alt) for svg, alt in stills)
 
     def live(self) -> Any:
@@ -173,6 +177,8 @@ def play(
 ) -> Player:
     """Create a player for one or more recorded runs.
 
+    Runs of an edited listing get their title, caption and marks from their own events.
+
     Args:
         runs: A trace, or 1 to 8 traces by label, between which the reader can switch.
         title: The heading. By default, the title of the first run.
@@ -187,9 +193,6 @@ def play(
         pair: The indexes of two runs to play side by side.
         opening: Whether to open on the last mark, the outcome, instead of the first.
 
-    Returns:
-        A player, which a notebook displays.
-
     Raises:
         ValueError: An argument is invalid; see :class:`PlayerData`.
     """
@@ -201,6 +204,9 @@ def play(
             caption or f"{counted(len(first.events), 'event')}; {verdict_of(first)}."
         )
     style = style or Style()
+    if any(trace.edited for trace in labelled.values()):
+        plain = PlayerData(title, caption, labelled, id, pair=pair, opening=opening)
+        return Player(retold(plain, style, layout))
     data = PlayerData(
         title, caption, labelled, id, layout, style, marks, predict, pair, opening
     )

@@ -81,7 +81,8 @@ class PlayerData:
     """Recorded runs and the settings for showing them.
 
     The fields correspond to the arguments of :func:`play`, except that ``predict`` is
-    called ``predictions``, and that ``title`` and ``caption`` are required.
+    called ``predictions``, and that ``title`` and ``caption`` are required. The
+    player first shows the run and the event in ``opens_at``, if that is given.
 
     Raises:
         ValueError: The title or caption is empty; the id is not a slug; there are no
@@ -100,6 +101,7 @@ class PlayerData:
     predictions: Sequence[Prediction] = ()
     pair: tuple[int, int] | None = None
     opening: bool = False
+    opens_at: tuple[int, int] | None = None
 
     def __post_init__(self) -> None:
         for name in ("title", "caption"):
@@ -208,6 +210,7 @@ class PlayerData:
         return {
             "format": FORMAT,
             **({"opening": True} if self.opening else {}),
+            **({"opensAt": list(self.opens_at)} if self.opens_at else {}),
             "id": self.id,
             "title": self.title,
             "caption": self.caption,

@@ -6,6 +6,7 @@ import re
 from collections.abc import Mapping, Sequence
 from typing import Any
 
+from lessons.trace.edits import prepared
 from lessons.viz.html_helpers import escape
 from lessons.viz.markdown_html import code, phrase
 
@@ -22,7 +23,7 @@ class Table:
         self, columns: Sequence[str], rows: Sequence[Sequence[object]], caption: str
     ) -> None:
         self.columns = list(columns)
-        self.caption = caption
+        self.caption = prepared(caption)
         self.rows = [[_shown(value) for value in row] for row in rows]
         self._numeric = [
             bool(rows) and all(_is_number(row[place]) for row in rows)

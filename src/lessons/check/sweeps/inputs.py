@@ -32,6 +32,9 @@ class _Seeded:
     def __init__(self, check: InputCheck) -> None:
         self.check = check
         self.__name__ = check.__name__
+        self.__doc__ = check.__doc__
+        if hasattr(check, "description"):  # It is declared as an invariant.
+            self.description = check.description
 
     def __call__(self, sim: Simulation) -> CheckResult:
         return self.check(sim.world.rng_for(self.__name__))

@@ -5,10 +5,16 @@ from __future__ import annotations
 from collections.abc import Iterable, Sequence
 from typing import Any
 
+from lessons.trace.edits import edited_modules, prepared
 from lessons.viz import widget
 from lessons.viz.draw.render import Frame, encode, to_svg
 from lessons.viz.draw.text import Content, flatten
 from lessons.viz.html_helpers import STILL_NOTE, escape, image, script_data
+
+AFTER_AN_EDIT = (
+    "The words in and under this figure were written for the book's code, not for "
+    "your edit."
+)
 
 
 class Figure:
@@ -35,10 +41,12 @@ class Figure:
         self._frames = [Frame(flatten(content)) for content in contents]
         if not self._frames or not all(frame.shapes for frame in self._frames):
             raise ValueError("there is nothing to draw")
-        self.alt = alt
+        self.alt = prepared(alt)
         self.caption = caption
+        if edited_modules():  # Labels and steps can state a result too.
+            self.caption = f"{AFTER_AN_EDIT} {caption}".strip()
         self._steps = steps
-        self._data = {**encode(self._frames), "alt": alt, "steps": steps}
+        self._data = {**encode(self._frames), "alt": self.alt, "steps": steps}
 
     def __repr__(self) -> str:
         return f"{type(self).__name__}({self.alt!r})"

@@ -33,7 +33,13 @@ export class Player {
     motion.addEventListener("change", () => (this.calm = motion.matches), { signal: this.stop.signal });
     this.frame = this.frame.bind(this);
     this.build();
-    this.choose(doc.pair ? "ab" : 0);
+    const [run, event] = doc.opensAt ?? [doc.pair?.[0] ?? 0];
+    const side = doc.pair?.indexOf(run) ?? -1;
+    this.choose(side < 0 ? run : "ab");
+    if (doc.opensAt) {
+      this.go(this.timeline.first[Math.max(side, 0)][event], { quiet: true });
+      this.showSide(side);
+    }
     this.setInspecting(!this.story.hasMarks);
   }
 

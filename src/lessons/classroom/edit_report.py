@@ -1,0 +1,195 @@
+"""*Test my edit*: search for a run that shows why an edited line was needed."""
+
+from __future__ import annotations
+
+import sys
+import time
+from collections.abc import Callable, Iterator, Mapping, Sequence
+from contextlib import contextmanager
+from dataclasses import dataclass
+from functools import partial
+from typing import Any, get_args
+
+from lessons.chapters import ASSEMBLY, chapters, full_name, listing_module
+from lessons.classroom.edit_search import Outcome, Problem, Search, untested
+from lessons.classroom.editing import edited_sections
+from lessons.classroom.report import Displayable
+from lessons.classroom.stopped import MAX_EVENTS, play_until_error
+from lessons.viz import Player, Style, play
+from lessons.viz.alt_text import counted
+from lessons.viz.draw import Scene
+from lessons.viz.html_helpers import escape, folded
+from lessons.viz.markdown_html import code
+
+PROGRESS_SECONDS = 0.2
+NO_EDIT = (
+    "No listing has been edited. Change a line of any listing above and run that "
+    "listing, then run this cell again."
+)
+
+
+@dataclass(frozen=True, repr=False)
+class EditReport(Displayable):
+    """The result of :func:`check_edit`.
+
+    Attributes:
+        outcome: "violated" if a safety property was violated, "raised" if the listing
+            caused an error, "stalled" if something had not happened by the end of a
+            run, "untested" if the checks do not fit the edit, "passed" if no failure
+            was found, or "unedited".
+        sentences: The result in words, followed by any remarks.
+        name: The name of the property that failed or of the exception, or "".
+        runs: The number of runs without a failure.
+        failing_run: The failing run, if there is one to watch.
+        traceback: The traceback of an exception, or "".
+    """
+
+    outcome: Outcome
+    sentences: Sequence[str]
+    name: str = ""
+    runs: int = 0
+    failing_run: Player | None = None
+    traceback: str = ""
+
+    def __repr__(self) -> str:
+        return self.text()
+
+    def text(self) -> str:
+        """Return the result and the remarks as plain text."""
+        return "\n".join(self.sentences)
+
+    def player(self) -> Player | None:
+        """Return the failing run, if there is one to watch."""
+        return self.failing_run
+
+    def body(self) -> str:
+        """Return the result, the remarks and any traceback as HTML."""
+        css = "broken" if self.outcome in ("violated", "raised") else "open"
+        result, *remarks = map(code, self.sentences)
+        parts = [f'<p class="lesson-verdict {css}">{result}</p>']
+        parts += [f"<p>{remark}</p>" for remark in remarks]
+        if self.traceback:
+            parts.append(folded("Traceback", f"<pre>{escape(self.traceback)}</pre>"))
+        attributes = f'class="lesson-report" data-outcome="{self.outcome}"'
+        return f"<div {attributes}>{''.join(parts)}</div>"
+
+
+def check_edit(
+    chapter: str,
+    *,
+    effort: int = 1,
+    style: Style | None = None,
+    layout: Sequence[str | Scene] = ("lanes",),
+    views: Mapping[str, Mapping[str, Any]] | None = None,
+) -> EditReport:
+    """Search for a run or an input on which the reader's edited listing fails.
+
+    This tries the cases that expose the chapter's wrong designs, and then the sweeps in
+    its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property. The
+    same edit always gives the same result.
+
+    >>> check_edit("raft").outcome
+    'unedited'
+
+    Args:
+        chapter: The chapter's name, such as "raft".
+        effort: Multiplies the number of random runs. The default takes about ten
+            seconds in a browser.
+        style: How the player shows nodes and messages.
+        layout: The panels of the player, as for ``lessons.viz.play``.
+        views: Another ``style`` and ``layout`` for some sweeps, by their names.
+
+    Raises:
+        ValueError: ``chapter`` is not a chapter with a minimal module, or ``effort`` is
+            not a positive integer.
+    """
+    name = full_name(chapter)
+    if name is None or name not in chapters() or listing_module(name) == ASSEMBLY:
+        raise ValueError(
+            f"chapter is {chapter!r}: it must have a minimal module, as 'raft' does"
+        )
+    if not isinstance(effort, int) or effort < 1:
+        raise ValueError(f"effort is {effort!r}: it must be a positive integer")
+    if not edited_sections(name):
+        return EditReport("unedited", [NO_EDIT])
+    with _progress() as tell:
+        search = Search(name, effort, tell)
+        search.run()
+    problem = _main_problem(search)
+    if problem is None:
+        return EditReport("passed", list(_no_failure(search)), runs=search.passed)
+    player = None
+    if problem.trace is not None and 0 < len(problem.trace) <= MAX_EVENTS:
+        view = (views or {}).get(problem.sweep, {"style": style, "layout": layout})
+        show = play_until_error if problem.traceback else partial(play, id="your-edit")
+        player = show(problem.trace, **view)
+    words = [problem.sentence, *_remarks(search, problem)]
+    return EditReport(
+        problem.outcome, words, problem.name, search.passed, player, problem.traceback
+    )
+
+
+def _main_problem(search: Search) -> Problem | None:
+    """Choose the most serious problem, or return None if the edit has passed."""
+    # A script may depend on our timing, so a safe edit can stop it from fitting.
+    problems = [
+        each
+        for each in search.problems
+        if each.outcome != "untested" or each.sweep or not search.passed
+    ]
+    if problems:
+        return min(problems, key=lambda each: get_args(Outcome).index(each.outcome))
+    if not search.passed:
+        return untested("none of this chapter's checks runs the listing")
+    if search.unreached:
+        return untested(f"none of the chapter's checks calls `{min(search.unreached)}`")
+    return None
+
+
+def _edits(search: Search) -> str:
+    return ", ".join(f"`{name}`" for name in edited_sections(search.chapter))
+
+
+def _remarks(search: Search, problem: Problem) -> Iterator[str]:
+    if problem.outcome == "untested":
+        yield "This does not mean that the edit is wrong, or that it is right."
+        return
+    if problem.outcome == "stalled":
+        yield (
+            "No run broke a safety property. Your version may be stuck, or only slower "
+            "than this check expects."
+        )
+    if problem.origin:
+        yield f"Found by {problem.origin}, with your version of {_edits(search)}."
+
+
+def _no_failure(search: Search) -> Iterator[str]:
+    runs = counted(search.passed, "run")
+    yield f"No failure was found in {runs} with your version of {_edits(search)}."
+    yield f"Properties checked: {', '.join(search.properties)}."
+    if search.problems:
+        omitted = counted(len(search.problems), "run")
+        yield f"Left out: {omitted} whose script does not fit your edit."
+    yield (
+        "This is no proof, because a rarer run may still fail. To search longer, pass "
+        f"`effort={5 * search.effort}` to `check_edit`."
+    )
+
+
+@contextmanager
+def _progress() -> Iterator[Callable[[str], None]]:
+    """Provide a function that shows one line of progress, and erase it afterwards."""
+    stream = sys.stdout  # The search discards everything else that is printed.
+    due = 0.0
+
+    def show(text: str) -> None:
+        print(f"\r{text:<50}", end="", file=stream, flush=True)
+
+    def tell(text: str) -> None:
+        nonlocal due
+        if time.monotonic() >= due or not text.startswith("Run"):
+            show(text)
+            due = time.monotonic() + PROGRESS_SECONDS
+
+    yield tell
+    show("")

@@ -1,0 +1,283 @@
+"""Run a chapter's own cases and sweeps on an edited listing, and classify failures."""
+
+from __future__ import annotations
+
+import ast
+import inspect
+import re
+import sys
+from collections import Counter
+from collections.abc import Callable, Iterator
+from contextlib import contextmanager, redirect_stdout, suppress
+from dataclasses import dataclass, replace
+from functools import wraps
+from types import FrameType
+from typing import Any, Literal
+
+from lessons.chapters import declaration, listing_module
+from lessons.check import Counterexample, SimulationCheck, shrink
+from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
+from lessons.check.sweeps.case import Case, Sweep, name_of
+from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
+from lessons.classroom.editing import versions
+from lessons.classroom.stopped import listing_line
+from lessons.sim import Simulation
+from lessons.trace import Trace
+from lessons.trace.edits import EDITED
+
+Outcome = Literal["violated", "raised", "stalled", "untested", "passed", "unedited"]
+
+EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of messages.
+MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
+SHRINKING_RUNS = 60
+#: Mistakes of a node that the simulator notices only after its handler has returned.
+MISUSES = ("MessageMutated", "InvalidWatchedField", "ProtocolUsageError")
+
+
+@dataclass(frozen=True)
+class Problem:
+    """What went wrong in one run.
+
+    Attributes:
+        outcome: The kind of problem.
+        name: The name of the property or the exception.
+        sentence: A description for the reader.
+        traceback: The traceback, if there was an exception.
+        trace: The run, if it is worth watching.
+        sweep: The name of the sweep, or "" for a scripted case.
+        origin: The case or the seed, in words.
+    """
+
+    outcome: Outcome
+    name: str
+    sentence: str
+    traceback: str = ""
+    trace: Trace | None = None
+    sweep: str = ""
+    origin: str = ""
+
+
+class Search:
+    """One search for a failure of a chapter's edited listing.
+
+    Attributes:
+        problems: Everything that went wrong. A violation ends the search.
+        passed: The number of runs without a problem.
+        properties: The names of the properties that those runs checked.
+        unreached: The edited functions that no run has called.
+    """
+
+    def __init__(self, chapter: str, effort: int, tell: Callable[[str], None]) -> None:
+        self.chapter = chapter
+        self.effort = effort
+        self.tell = tell
+        self.problems: list[Problem] = []
+        self.passed = 0
+        self.properties: dict[str, None] = {}
+        original, edited = (dict(_functions(ast.parse(v))) for v in versions(chapter))
+        self.unreached = {
+            name for name, code in edited.items() if original.get(name, code) != code
+        }
+
+    def run(self) -> None:
+        """Try the scripted cases, whose runs are short, and then the sweeps in turn."""
+        try:
+            with self._watching():
+                trials = [*self._scripted(), *self._random()]
+        except Exception as error:  # Importing the checks runs the listing too.
+            self.problems.append(_exception(error_finding(error, None)))
+            return
+        if name := self._renamed():
+            advice = f"the checks use the name `{name}`, so keep that name"
+            self.problems.append(untested(advice))
+            return
+        setbacks: Counter[str] = Counter()
+        for number, (sweep, origin, trial) in enumerate(trials, 1):
+            if setbacks[sweep or origin] >= MAX_SETBACKS * self.effort:
+                continue
+            self.tell(f"Run {number} of {len(trials)}")
+            with self._watching():
+                is_case = isinstance(trial, Case)
+                problem = self._simulate(trial) if is_case else self._check(trial)
+            if problem is None:
+                self.passed += 1
+                continue
+            self.problems.append(replace(problem, sweep=sweep, origin=origin))
+            setbacks[sweep or origin] += 1
+            if problem.outcome == "violated" or problem.name == "EndlessRun":
+                return
+
+    def _scripted(self) -> Iterator[tuple[str, str, Any]]:
+        listing = listing_module(self.chapter)
+        cases = declaration(self.chapter, "checks.counterexamples", "COUNTEREXAMPLES")
+        for each in cases or ():
+            bases = getattr(each.correct, "__mro__", [each.correct])
+            if all(base.__module__ != listing for base in bases):
+                continue
+            origin = f"the case written for the mistake “{each.title}”"
+            if isinstance(each.check, SimulationCheck):
+                yield from (("", origin, c) for c in each.check.cases(each.correct))
+            else:
+                yield "", origin, each
+
+    def _random(self) -> Iterator[tuple[str, str, Any]]:
+        sweeps = declaration(self.chapter, "checks.scenarios", "SWEEPS")
+        budgets = declaration(self.chapter, "checks.scenarios", "LISTING_SWEEPS") or {}
+        for seed in range(self.effort * max(budgets.values(), default=0)):
+            for name, seeds in budgets.items():
+                if seed < self.effort * seeds:
+                    origin = f"seed {seed} of the sweep `{name}`"
+                    yield name, origin, Case(sweeps[name], seed)
+
+    def _simulate(self, case: Case) -> Problem | None:
+        case = replace(case, sweep=_limited(case.sweep))
+        result = judge(case)
+        if (finding := result.finding) is None:
+            names = [rule.name for rule in result.trace.invariants]
+            names += map(name_of, case.sweep.checks)
+            self.properties |= dict.fromkeys(filter(str.isidentifier, names))
+            return None
+        if finding.kind is FindingKind.ERROR:
+            problem = _exception(finding)
+            is_shown = problem.outcome == "raised" and result.sim is not None
+            return replace(problem, trace=result.trace) if is_shown else problem
+        is_final = finding.kind is FindingKind.FINAL_CHECK
+        if is_final and not is_safety_check(case, finding.name):
+            return _unfinished(case, finding)
+        if not result.trace.nodes:
+            return _violation(finding.name, finding.reason, None)
+        self.tell("Found a violation, and shortening its run")
+        # An edit that uses the time or an unseeded generator does not fail twice alike.
+        with suppress(NotReproduced):
+            small = shrink(
+                case, messages=False, max_runs=SHRINKING_RUNS, progress=False
+            )
+            finding = small.failure.finding
+            result = small.result
+        return _violation(finding.name, finding.reason, result.trace)
+
+    def _check(self, case: Counterexample) -> Problem | None:
+        try:
+            failure = replace(case, naive=case.correct).failure()
+        except Exception as error:
+            return _exception(error_finding(error, None))
+        if failure:
+            return _violation(failure.name, failure.reason, failure.trace)
+        self.properties[case.invariant] = None
+        return None
+
+    @contextmanager
+    def _watching(self) -> Iterator[None]:
+        """Note calls of the edited functions, and discard anything that they print."""
+        previous = sys.gettrace()
+
+        def note(frame: FrameType, event: str, argument: object) -> None:
+            if frame.f_code.co_filename.endswith(EDITED):
+                self.unreached.discard(frame.f_code.co_qualname)
+                if not self.unreached:
+                    sys.settrace(previous)
+
+        sys.settrace(note if self.unreached else previous)
+        try:
+            with redirect_stdout(None):
+                yield
+        finally:
+            sys.settrace(previous)
+
+    def _renamed(self) -> str:
+        """Return a name that the checks use and the reader has replaced, or "".
+
+        A check that observes a method by overriding it would silently see nothing, and
+        could then report a false violation.
+        """
+        before, after = (set(_names(ast.parse(v))) for v in versions(self.chapter))
+        if not after - before:
+            return ""
+        study = f"lessons.{self.chapter.replace('/', '.')}.study."
+        modules = [m for name, m in list(sys.modules.items()) if name.startswith(study)]
+        for name in sorted(before - after):
+            use = re.compile(rf"(\.|def ){name}\b")
+            if any(use.search(inspect.getsource(module)) for module in modules):
+                return name
+        return ""
+
+
+def _functions(
+    tree: ast.Module | ast.ClassDef, prefix: str = ""
+) -> Iterator[tuple[str, str]]:
+    """Yield the qualified name and the code of each function and method."""
+    for node in tree.body:
+        if isinstance(node, ast.ClassDef):
+            yield from _functions(node, f"{prefix}{node.name}.")
+        elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
+            yield prefix + node.name, ast.dump(node)
+
+
+def _names(tree: ast.Module) -> Iterator[str]:
+    """Yield the names of the functions and fields that a module defines."""
+    for node in ast.walk(tree):
+        match node:
+            case (
+                ast.FunctionDef(name=name)
+                | ast.AsyncFunctionDef(name=name)
+                | ast.Attribute(attr=name, ctx=ast.Store())
+                | ast.AnnAssign(target=ast.Name(id=name))
+            ):
+                yield name
+
+
+def _limited(sweep: Sweep) -> Sweep:
+    @wraps(sweep.build)
+    def build(seed: int | str, **parameters: Any) -> Simulation:
+        sim = sweep.build(seed, **parameters)
+        sim.limit = min(sim.limit, EVENT_LIMIT)
+        return sim
+
+    return replace(sweep, build=build)
+
+
+def untested(reason: str, traceback: str = "") -> Problem:
+    """Describe checks that do not fit the edit, which says nothing about the edit."""
+    return Problem("untested", "", f"Could not test your edit: {reason}.", traceback)
+
+
+def _violation(name: str, reason: str, trace: Trace | None) -> Problem:
+    sentence = f"{name} is violated: {reason}".removesuffix(": ").removesuffix(".")
+    return Problem("violated", name, f"{sentence}.", trace=trace)
+
+
+def _exception(finding: Finding) -> Problem:
+    name = finding.name
+    error = f"{name}: {finding.reason}".removesuffix(": ").removesuffix(".")
+    if line := listing_line(finding.traceback):
+        sentence = f"The edited listing raised an exception {line} ({error})."
+        return Problem("raised", name, sentence, finding.traceback)
+    if name == "EndlessRun":
+        busiest = finding.reason.rpartition(": ")[2]
+        return _stall(finding, "The run ends.", f"it kept repeating events ({busiest})")
+    if name == "TimeoutError":
+        return _stall(finding, "An operation completes.", finding.reason)
+    if name in MISUSES:
+        sentence = f"The simulator stopped a run: {finding.reason.removesuffix('.')}."
+        return Problem("raised", name, sentence, finding.traceback)
+    return untested(f"a check no longer fits it ({error})", finding.traceback)
+
+
+def _unfinished(case: Case, finding: Finding) -> Problem:
+    """Describe the failure of a final check that is not a safety property."""
+    if finding.name == "DoesWork":
+        return _stall(finding, "The system does some work.", finding.reason)
+    for check in case.sweep.checks:
+        if name_of(check) == finding.name:
+            statement = (inspect.getdoc(check) or finding.name).partition("\n\n")[0]
+            return _stall(finding, " ".join(statement.split()), finding.reason)
+    return Problem("raised", finding.name, f"A message failed: {finding.reason}.")
+
+
+def _stall(finding: Finding, expected: str, reason: str) -> Problem:
+    when = f"had not happened after {round(finding.time, 2):g} s"
+    sentence = (
+        f"This {when if finding.time else 'did not happen'}: “{expected}” "
+        f"Instead, {reason.removesuffix('.')}."
+    )
+    return Problem("stalled", finding.name, sentence)

@@ -1,0 +1,144 @@
+"""Explain why an example could not continue after the reader edited a listing."""
+
+from __future__ import annotations
+
+import re
+from dataclasses import replace
+from importlib import import_module
+from linecache import getline
+from traceback import format_exception, walk_tb
+from typing import Any
+
+from lessons.chapters import is_listing
+from lessons.classroom.browser_limits import missing_features
+from lessons.sim import EndlessRun, Simulation
+from lessons.trace import Trace
+from lessons.trace.edits import EDITED, edited_modules
+from lessons.viz.html_helpers import escape, folded
+from lessons.viz.player import Player, play
+
+MAX_EVENTS = 3000  # A longer run takes too long to draw, and to watch.
+FRAME = re.compile(r'File "(.+)", line \d+, in (\S+)\n(?: {4,}(\S.*))?')
+
+
+class UnusableEdit(ImportError):
+    """The rest of the chapter cannot be loaded with an edit, which is not applied."""
+
+    def __init__(self, cause: Exception) -> None:
+        super().__init__(
+            "Your edit is not in use, because the chapter's examples cannot be loaded "
+            f"with it ({type(cause).__name__}: {cause})."
+        )
+
+
+def listing_line(traceback: str) -> str:
+    """Describe the line of an edited listing that raised an exception.
+
+    Return "" if the innermost code of the chapter in the traceback is not the listing.
+    """
+    for file, function, line in reversed(FRAME.findall(traceback)):
+        if file.endswith(EDITED):
+            return f"in `{function}`, at `{line.partition('  #')[0]}`"
+        if re.search(r"[/\\]study[/\\]", file):
+            break
+    return ""
+
+
+def explain(error: BaseException) -> tuple[str, Player | None] | None:
+    """Return a sentence about a cell's exception, and the run so far if there is one.
+
+    Return None if no edit is involved, so that the plain traceback should be shown.
+    """
+    if isinstance(error, UnusableEdit):
+        return str(error), None
+    if not edited_modules() or not isinstance(error, Exception):
+        return None
+    line = listing_line("".join(format_exception(error)))
+    is_slip = isinstance(error, SyntaxError | NameError | ModuleNotFoundError)
+    if missing_features(error) or (is_slip and not line):
+        return None
+    trace = _run_of(error)
+    problem = f"{type(error).__name__}: {error}".removesuffix(": ").removesuffix(".")
+    if line:
+        why = f"the edited listing raised an exception {line} ({problem})"
+    elif isinstance(error, EndlessRun):
+        why = f"its run had not ended after {error.trace.end:g} s of virtual time"
+        trace = None
+    elif trace is not None and (broken := trace.violation):
+        why = f"its run violated {broken.invariant}: {broken.reason.removesuffix('.')}"
+    elif isinstance(error, AttributeError) and _lacks_field(error):
+        why = f"it uses the name `{error.name}`, which it no longer finds"
+    else:
+        why = f"it did not get the result that it relies on ({problem})"
+    sentence = f"With your edit, this example cannot continue, because {why}."
+    if trace is None or not 0 < len(trace) <= MAX_EVENTS:
+        return sentence, None
+    return sentence, play_until_error(trace, layout=["lanes"])
+
+
+def play_until_error(trace: Trace, **view: Any) -> Player:
+    """Play an unfinished run, without claiming that its invariants have held."""
+    scene = play(trace, id="stopped", opening=True, **view).scene
+    return Player(
+        replace(scene, caption="The run up to the point at which it stopped.")
+    )
+
+
+def handle_errors(shell: Any, in_browser: bool) -> None:
+    """Make an IPython shell explain such exceptions, which still fail their cell.
+
+    In a browser, a cell that cannot run there prints a notice, so that Run All goes on.
+    """
+    skipped_words: set[str] = set()
+
+    def handle(
+        shell: Any, kind: object, error: Exception, trace: object, tb_offset: Any = None
+    ) -> None:
+        if in_browser and (missing := missing_features(error)):
+            reason = f"{missing[0]}, which Python in a browser does not have"
+        elif isinstance(error, NameError) and error.name in skipped_words:
+            reason = f"'{error.name}' from a cell that was skipped"
+        elif explanation := explain(error):
+            return _show(shell, error, *explanation)
+        else:
+            shell.showtraceback((kind, error, trace), tb_offset=tb_offset)
+            return
+        skipped_words.update(re.findall(r"\w+", shell.user_ns["_ih"][-1]))
+        print(f"Skipped: this cell needs {reason}.")
+        print("The chapter's page shows its output.")
+
+    shell.set_custom_exc((Exception,), handle)
+
+
+def _show(shell: Any, error: Exception, sentence: str, player: Player | None) -> None:
+    display = import_module("IPython.display").display
+    text = "".join(format_exception(error))
+    vars(error)["_render_traceback_"] = lambda: [sentence]
+    shell.showtraceback((type(error), error, error.__traceback__))
+    html = folded("Traceback", f"<pre>{escape(text)}</pre>")
+    display({"text/plain": text, "text/html": html}, raw=True)
+    if player:
+        display(player)
+
+
+def _lacks_field(error: AttributeError) -> bool:
+    """Whether an object of the listing, or a node's watched state, lacks a name."""
+    modules = [base.__module__ for base in type(error.obj).__mro__]
+    return any(is_listing(name) or name == "lessons.sim.state" for name in modules)
+
+
+def _run_of(error: BaseException) -> Trace | None:
+    """Find the run that the innermost possible frame was working on."""
+    found = []
+    for frame, number in walk_tb(error.__traceback__):
+        variables = frame.f_locals
+        if variables is frame.f_globals:  # A cell sees the runs of other cells too.
+            line = getline(frame.f_code.co_filename, number)
+            found += [variables.get(name) for name in re.findall(r"\w+", line)]
+        else:
+            found += variables.values()
+    for value in reversed([*found, getattr(error, "trace", None)]):
+        trace = value.trace if isinstance(value, Simulation) else value
+        if isinstance(trace, Trace) and trace.edited:
+            return trace
+    return None

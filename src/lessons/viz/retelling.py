@@ -1,0 +1,74 @@
+"""Captions that come from a run itself, for runs that nobody has written about."""
+
+from __future__ import annotations
+
+from contextlib import suppress
+from dataclasses import replace
+from typing import TYPE_CHECKING
+
+from lessons.trace.events import Faulted, Returned, Violated
+from lessons.viz.alt_text import verdict_of
+from lessons.viz.narration import Narrator
+from lessons.viz.player_data import Mark, PlayerData
+from lessons.viz.style import Style
+
+if TYPE_CHECKING:
+    from collections.abc import Sequence
+
+    from lessons.trace import Trace
+    from lessons.viz.draw import Scene
+
+MAX_STEPS = 7  # The number of captions that lead up to the outcome.
+PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
+YOUR_EDIT = "Your edit"
+
+
+def steps(trace: Trace, style: Style) -> list[Mark]:
+    """Caption the start of a run, and its last faults and completed operations."""
+    narrator = Narrator(trace.events, style, {})
+    marks = []
+    for event in trace.events[1:-1]:
+        words = narrator.sentences.get(event.index) or event.sentence()
+        is_fault = isinstance(event, Faulted) and not event.is_request
+        if is_fault or isinstance(event, Returned):
+            actor = event.node.title() if event.node in PEOPLE else event.node
+            sentence = f"{actor} {words}".strip().removesuffix(".")
+            text = f"At {event.time:.3f} s: {sentence}."
+            marks.append(Mark(event.index, text))
+    return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
+
+
+def retold(
+    data: PlayerData, style: Style, layout: Sequence[str | Scene] | None
+) -> PlayerData:
+    """Describe runs of edited code, in the chapter's picture if it can draw them."""
+    with suppress(Exception):  # A picture may rely on anything that the listing did.
+        drawn = _narrated(replace(data, style=style, layout=layout))
+        drawn.document()
+        return drawn
+    plain = _narrated(replace(data, layout=["lanes"]))
+    note = "The chapter's picture cannot draw this run, so only its events are shown."
+    return replace(plain, caption=f"{plain.caption} {note}")
+
+
+def _narrated(data: PlayerData) -> PlayerData:
+    marks: list[Mark] = []
+    verdicts = []
+    violation = None
+    for run, (label, trace) in enumerate(data.runs.items()):
+        marks += [replace(mark, run=run) for mark in steps(trace, data.style)]
+        if not isinstance(trace[-1], Violated):
+            marks.append(Mark(len(trace) - 1, "The run ends.", run))
+        if broken := trace.violation:
+            text = f"{broken.invariant} is violated: {broken.reason}"
+            marks.append(Mark(broken.index, text, run))
+            # The last run wins, because a comparison starts with its naive design.
+            violation = (run, broken.index)
+        where = f"In the run “{label}”" if len(data.runs) > 1 else "With your edit"
+        verdicts.append(f"{where}, {verdict_of(trace).removesuffix('.')}.")
+    if data.scenes:
+        verdicts.append("The picture's wording was written for the book's code.")
+    caption = " ".join(verdicts)
+    return replace(
+        data, title=YOUR_EDIT, caption=caption, marks=marks, opens_at=violation
+    )

@@ -1,0 +1,97 @@
+"""Every chapter can test a reader's edit, and its suggested edits do what it says."""
+
+from __future__ import annotations
+
+import re
+from functools import partial
+from pathlib import Path
+from typing import Any
+
+import pytest
+from curriculum_data import read_curriculum
+
+from lessons.chapters import (
+    ASSEMBLY,
+    chapters,
+    declaration,
+    listing_module,
+    listing_path,
+)
+from lessons.check import sweep
+from lessons.check.sweeps import Case
+from lessons.check.sweeps.verdict import judge
+from lessons.classroom import EditReport
+from lessons.classroom.editing import versions
+from lessons.classroom.sections import selected_text
+from lessons.lab.source import functions_called
+from tests.edits import edited, sources, suggestions
+from tests.effort import long_only
+
+CHAPTERS = [name for name in chapters() if listing_module(name) != ASSEMBLY]
+STAGES = {each.slug: each.stage for part in read_curriculum() for each in part.chapters}
+CORE = [name for name in CHAPTERS if STAGES[name.partition("/")[2]]]
+
+
+def run_the_cell(chapter: str) -> EditReport:
+    """Run the page's cell on its own, as the button does."""
+    (cell,) = [text for text in sources(chapter, "code") if "check_edit(" in text]
+    names: dict[str, Any] = {}
+    exec(cell.replace("check_edit(", "report = check_edit("), names)
+    assert isinstance(names["report"], EditReport)
+    return names["report"]
+
+
+def listing_sweeps(chapter: str) -> dict[str, Any]:
+    sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")
+    names = declaration(chapter, "checks.scenarios", "LISTING_SWEEPS")
+    assert names, "declare LISTING_SWEEPS"
+    return {name: sweeps[name] for name in names}
+
+
+@pytest.mark.parametrize("chapter", CHAPTERS)
+def test_without_an_edit_the_cell_says_what_to_do(chapter: str) -> None:
+    assert "Change a line" in repr(run_the_cell(chapter))
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("chapter", CHAPTERS)
+def test_the_declared_sweeps_run_the_listing(chapter: str) -> None:
+    for name, scenario in listing_sweeps(chapter).items():
+        called = functions_called(partial(judge, Case(scenario, 0)))
+        files = [Path(code.co_filename) for code in called]
+        assert any(file.match(listing_path(chapter)) for file in files), name
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("chapter", [name for name in CHAPTERS if name not in CORE])
+def test_an_edit_that_changes_nothing_passes(chapter: str) -> None:
+    with edited(chapter, "imports", "import ", "import  "):
+        report = run_the_cell(chapter)
+    assert report.outcome == "passed", report
+    assert "Left out" not in repr(report)
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("letter", "AB")
+@pytest.mark.parametrize("chapter", CORE)
+def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -> None:
+    definition, old, new = dict(zip("AB", suggestions(chapter), strict=True))[letter]
+    assert selected_text(versions(chapter)[0], definition).count(old) == 1
+    prose = " ".join(sources(chapter, "markdown"))
+    ((safe, answer),) = re.findall(r"(?s)\*\*([AB]) is safe(.*?)</details>", prose)
+    with edited(chapter, definition, old, new):
+        report = run_the_cell(chapter)
+    if letter == safe:
+        assert report.outcome == "passed", report
+        return
+    assert report.outcome == "violated", report
+    assert report.name in answer
+    assert "cannot draw" not in report.html()
+
+
+@long_only
+@pytest.mark.extended
+@pytest.mark.parametrize("chapter", CHAPTERS)
+def test_the_listing_passes_300_seeds(chapter: str) -> None:
+    for name, scenario in listing_sweeps(chapter).items():
+        assert list(map(str, sweep(scenario, range(300)).failures)) == [], name

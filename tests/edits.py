@@ -1,0 +1,47 @@
+"""Edit a listing as a reader does, and find the edits that a page suggests."""
+
+from __future__ import annotations
+
+import re
+from collections.abc import Iterator
+from contextlib import contextmanager
+
+from lessons.chapters import full_name
+from lessons.classroom import EditReport, check_edit
+from lessons.classroom.editing import restore_listings, run_listing, versions
+from lessons.classroom.sections import selected_text
+from tests.source import ROOT
+from tools.notebooks.files import read, source_of
+
+SUGGESTION = re.compile(r"[Ii]n `([\w.]+)`, replace `([^`]+)` with `([^`]+)`")
+
+
+@contextmanager
+def edited(chapter: str, definition: str, old: str, new: str) -> Iterator[None]:
+    """Replace text in a listing. Only imports inside the block see the edit."""
+    original, _ = versions(full_name(chapter) or chapter)
+    text = selected_text(original, definition)
+    assert old in text, f"{definition} does not contain {old!r}"
+    try:
+        run_listing(f"{chapter} {definition}", text.replace(old, new), {})
+        yield
+    finally:
+        restore_listings()
+
+
+def report_on(chapter: str, definition: str, old: str, new: str) -> EditReport:
+    """Return the answer of *Test my edit* to one edit."""
+    with edited(chapter, definition, old, new):
+        return check_edit(chapter)
+
+
+def sources(chapter: str, kind: str) -> list[str]:
+    """Return the text of a page's "code" or "markdown" cells."""
+    cells = read(ROOT / "notebooks" / f"{full_name(chapter)}.ipynb")["cells"]
+    return [source_of(cell) for cell in cells if cell["cell_type"] == kind]
+
+
+def suggestions(chapter: str) -> list[tuple[str, str, str]]:
+    """Return the definition, old text and new text of each suggested edit."""
+    prose = " ".join(sources(chapter, "markdown"))
+    return SUGGESTION.findall(re.sub(r"\n *", " ", prose))
