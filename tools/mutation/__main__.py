@@ -2,6 +2,9 @@
 
 Results are kept in _build/mutation, so an interrupted run continues where it stopped.
 A survivor is an error unless harmless/KIND.yml explains why it is still correct.
+
+Two other kinds edit the listings at random, as a reader might. "edits" reports what
+each edit does to the page and the lab, and "verdicts" what Test my edit says about it.
 """
 
 from __future__ import annotations
@@ -15,13 +18,14 @@ from pathlib import Path
 
 import yaml
 
-from lessons.chapters import chapters, full_name
+from lessons.chapters import case_studies, chapters, full_name
 from tools.environment import ROOT
-from tools.mutation import exercises
+from tools.mutation import edits, exercises
 from tools.mutation.protocols import campaign
 from tools.mutation.runner import results
 
 KINDS = ("exercises", "protocols")
+EDIT_KINDS = ("edits", "verdicts")
 RECORDS = ROOT / "_build" / "mutation"
 
 
@@ -69,7 +73,11 @@ def main(arguments: list[str]) -> int:
     """Run the command, and return 1 if any mutant survived."""
     parser = ArgumentParser(prog="python -m tools.mutation", description=__doc__)
     parser.add_argument("chapters", nargs="*", help="by default, all chapters")
-    parser.add_argument("--kind", choices=KINDS, help="by default, all kinds")
+    parser.add_argument(
+        "--kind", choices=(*KINDS, *EDIT_KINDS), help="by default, the first two"
+    )
+    parser.add_argument("--seed", type=int, default=0, help="chooses the edits")
+    parser.add_argument("--count", type=int, default=5, help="edits for each page")
     options = parser.parse_args(arguments)
     if not hasattr(os, "fork"):
         parser.error("mutation testing needs Linux or macOS")
@@ -77,6 +85,9 @@ def main(arguments: list[str]) -> int:
         full_name(name) or parser.error(f"there is no chapter {name!r}")
         for name in options.chapters or chapters()
     ]
+    if options.kind in EDIT_KINDS:
+        pages = selected if options.chapters else [*selected, *case_studies()]
+        return min(1, edits.report(pages, options.kind, options.seed, options.count))
     survived = 0
     for kind in [options.kind] if options.kind else KINDS:
         known = harmless(kind)

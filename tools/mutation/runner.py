@@ -28,7 +28,7 @@ def results(mutants: Iterable[Mutant], record: Path) -> dict[str, str | None]:
     for mutant in mutants:
         version = sha256(mutant.version.encode()).hexdigest()
         if known.get(mutant.name, {}).get("version") != version:
-            known[mutant.name] = {"version": version, "caught_by": _test(mutant)}
+            known[mutant.name] = {"version": version, "caught_by": in_child(mutant)}
             save_record(record, known)
         found[mutant.name] = known[mutant.name]["caught_by"]
     return found
@@ -47,7 +47,8 @@ def save_record(record: Path, known: dict[str, Any]) -> None:
     temporary.replace(record)
 
 
-def _test(mutant: Mutant) -> str | None:
+def in_child(mutant: Mutant) -> str | None:
+    """Test a mutant in a new process, and return the result or ``TIME_LIMIT``."""
     context = multiprocessing.get_context("fork")
     receiver, sender = context.Pipe(duplex=False)
     with receiver, sender:

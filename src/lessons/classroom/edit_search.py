@@ -31,7 +31,12 @@ EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of message
 MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
 SHRINKING_RUNS = 60
 #: Mistakes of a node that the simulator notices only after its handler has returned.
-MISUSES = ("MessageMutated", "InvalidWatchedField", "ProtocolUsageError")
+MISUSES = (
+    "MessageMutated",
+    "InvalidWatchedField",
+    "ProtocolUsageError",
+    "ForgottenAwait",
+)
 
 
 @dataclass(frozen=True)

@@ -26,6 +26,7 @@ from typing import Any
 from lessons.chapters import full_name, listing_module
 from lessons.classroom.sections import changed_names, defined_names, select
 from lessons.classroom.stopped import UnusableEdit, handle_errors
+from lessons.node.awaits import check_awaits
 from lessons.trace.edits import EDITED, rebuilt
 
 MAGIC = "%%minimal"
@@ -220,6 +221,7 @@ def _execute(name: str, source: str) -> None:
     linecache.cache[module.__file__] = (len(source), None, lines, module.__file__)
     _install(module)
     exec(code, vars(module))
+    check_awaits(module)
 
 
 def _install(module: ModuleType) -> None:

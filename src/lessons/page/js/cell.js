@@ -13,6 +13,9 @@ const NEVER_HERE = {
   servers: "it talks to a real server, which a browser can’t start",
 };
 
+// Outputs that no edit of a listing makes out of date. A lab follows the edits itself.
+const TIMELESS = ".lesson-lab, .lesson-quiz, .lesson-task, .lesson-solution, .output:only-child > .lesson-source";
+
 export class Cell {
   failed = false;
   placeholder = null; // keeps its place in the text while it is in the lab
@@ -103,7 +106,7 @@ export class Cell {
     this.main.textContent = "Run";
     this.main.className = "lesson-cell-run";
     this.main.setAttribute("aria-label", `Run cell ${this.number}`);
-    this.main.after(html("span", { class: "lesson-cell-number" }, `Cell ${this.number}`));
+    (this.tester ?? this.main).after(html("span", { class: "lesson-cell-number" }, `Cell ${this.number}`));
     this.main.parentElement.before(html("div", { class: "lesson-editor highlight" }, this.editor.dom));
     this.element.classList.add("lesson-live-cell");
     const asks = this.element.querySelector(".lesson-quiz, .lesson-asked");
@@ -180,6 +183,7 @@ export class Cell {
     this.edited(this.original);
     this.failed = false;
     this.show(this.stored);
+    this.page.count();
   }
 
   show(output) {
@@ -191,30 +195,78 @@ export class Cell {
 
   /** Run the cell, after those of the cells `above` that it needs. An error is stored in `failed` rather than thrown. */
   async run(above = []) {
-    const python = globalThis.LessonPython;
     const { text, number } = this;
-    this.failed = this.lacking = this.stop.hidden = false;
+    this.failed = this.lacking = false;
+    try {
+      const payload = { cell: number, source: this.source(text), above: above.map((cell) => cell.source()) };
+      this.finish(await this.request(payload), (performance.now() - this.begin) / 1000);
+      if (!this.failed) this.applied = text;
+    } catch (error) {
+      this.failed = error;
+      this.say(error.message);
+    }
+  }
+
+  /** Have Python run some code, with its progress and a Stop button in this cell, and return the outputs. */
+  async request(payload) {
+    const python = globalThis.LessonPython;
+    this.stop.hidden = false;
     this.element.setAttribute("aria-busy", "true");
     try {
       this.say("Starting Python …");
       await python.start();
       this.say("Running …");
       const onProgress = ({ printed, needed }) => {
-        if (needed) this.say(needed === number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
+        if (needed) this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
         else if (printed) this.say(`Running … ${printed.trimEnd().split("\n").at(-1).slice(-60)}`);
       };
-      const begin = performance.now();
-      const payload = { cell: number, source: this.source(text), above: above.map((cell) => cell.source()) };
-      const { outputs } = await python.request("run", payload, { onProgress });
-      this.finish(outputs, (performance.now() - begin) / 1000);
-      if (!this.failed) this.applied = text;
-    } catch (error) {
-      this.failed = error;
-      this.say(error.message);
+      this.begin = performance.now();
+      return (await python.request("run", payload, { onProgress })).outputs;
     } finally {
       this.element.removeAttribute("aria-busy");
       this.stop.hidden = true;
     }
+  }
+
+  showOutputs(outputs) {
+    const parts = outputs.filter(({ text }) => text?.trim() !== "").map((output) => shown(output, this.alt));
+    const box = html("div", { class: "cell_output lesson-live-output" }, ...parts);
+    this.ranWith = this.page.listings.version();
+    this.show(parts.length ? box : null);
+    bringToLife(box);
+    this.page.count();
+    return box;
+  }
+
+  /** Say so if the output comes from other listings than those now on the page, given as `Listings.version` does. */
+  markIfOutdated(original, current) {
+    const { output, tester } = this;
+    const ranWith = output === this.stored ? original : this.ranWith;
+    const isExample = !this.magic && !(this.exercise && output === this.stored) && !output?.querySelector(TIMELESS);
+    const isOutdated = output && ranWith !== current && (isExample || output.querySelector("[data-outcome]"));
+    const source = ranWith === original ? "the book’s code, before your edit" : "an earlier edit of yours";
+    const text = isOutdated ? `This output is from ${source}. ` : undefined;
+    if (this.notice?.firstChild.data === text) return;
+    this.notice?.remove();
+    this.notice = null;
+    if (!text) return;
+    const again = tester ? button("Test again", () => tester.click()) : button("Run again", () => this.runAgain());
+    this.notice = html("p", { class: "lesson-hint lesson-outdated" }, text, again);
+    output.before(this.notice);
+  }
+
+  /** Run an example from its notice. Its code may be folded, so the progress and Stop move to the notice meanwhile. */
+  async runAgain() {
+    const { notice, status, stop } = this;
+    const again = notice.querySelector("button");
+    again.hidden = true;
+    notice.append(status, stop);
+    this.element.tabIndex = -1;
+    this.element.focus({ preventScroll: true });
+    await this.page.runOne(this);
+    this.reset.before(status, stop);
+    again.hidden = false;
+    if (notice.isConnected) this.unfold(); // The status says why it has not run.
   }
 
   finish(outputs, seconds) {
@@ -232,11 +284,7 @@ export class Cell {
       );
     }
     this.failed = wrong ?? false;
-    const parts = outputs.map((output) => shown(output, this.alt));
-    const box = html("div", { class: "cell_output lesson-live-output" }, ...parts);
-    this.show(outputs.length ? box : null);
-    bringToLife(box);
-    this.page.count();
+    const box = this.showOutputs(outputs);
     if (this.exercise && box.querySelector(".lesson-report > .lesson-verdict.held")) markSolved(this.exercise);
     if (wrong?.place) this.say(`${wrong.ename} `, this.linkTo(wrong.place));
     else if (wrong) this.say(wrong.ename);

@@ -23,8 +23,9 @@ export class Listings {
     document.addEventListener("lessons:restore-code", () => page.restore(this.cells));
   }
 
-  version() {
-    return JSON.stringify(this.cells.map((cell) => cell.applied));
+  /** The code that Python has, or with another `key` the "original" code or the reader's "text". */
+  version(key = "applied") {
+    return JSON.stringify(this.cells.map((cell) => cell[key]));
   }
 
   /** Run the listings that differ from Python's, and return the first that fails. */

@@ -13,10 +13,19 @@ const KITS = [
 const pre = (text, css) =>
   html("div", { class: `output ${css} notranslate` }, html("div", { class: "highlight" }, html("pre", null, text)));
 
+/** An exception. If Python can say `why` it follows from an edit, the traceback is folded beneath that sentence. */
+function problem({ traceback, why }) {
+  const lines = pre(traceback.join("\n"), "traceback");
+  if (!why) return lines;
+  const words = why.split("`").map((part, index) => (index % 2 ? html("code", null, part) : part));
+  const fold = html("details", null, html("summary", null, "Traceback"), lines);
+  return html("div", { class: "lesson-report" }, html("p", { class: "lesson-verdict broken" }, ...words), fold);
+}
+
 /** One output of nbformat as the book's pages show it. */
 export function shown(output, alt) {
   if (output.output_type === "stream") return pre(output.text, `stream ${output.name}`);
-  if (output.output_type === "error") return pre(output.traceback.join("\n"), "traceback");
+  if (output.output_type === "error") return problem(output);
   const data = output.data;
   if (data["text/html"]) {
     const box = html("div", { class: "output text_html" });

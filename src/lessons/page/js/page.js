@@ -3,6 +3,7 @@
 import { Cell } from "./cell.js";
 import { button, html, megabytes, plural } from "./dom.js";
 import { applyEdits, saveFile } from "./download.js";
+import { addEditTests } from "./edit-test.js";
 import { loadEditor } from "./editor.js";
 import { edits } from "./edits.js";
 import { Listings } from "./listings.js";
@@ -16,6 +17,7 @@ export class Page {
     this.cells = [];
     for (const element of cells) this.cells.push(new Cell(element, this, this.cells));
     this.listings = new Listings(this);
+    addEditTests(this);
     this.status = html("span", { class: "lesson-run-status", role: "status" });
     this.meter = html("progress", { max: 1, value: 0, hidden: true, "aria-label": "Loading Python" });
     this.first = button("Run this page", () => this.open(), { class: "lesson-run-main" });
@@ -176,6 +178,7 @@ export class Page {
     if (link) link.textContent = `Open as a notebook${hasEdits ? " (without your edits)" : ""}`;
     // "Save link as" bypasses the page, so there the file's name has to say what it lacks.
     if (sourceLink) sourceLink.download = hasEdits ? `without-your-edits-${sourceLink.href.split("/").at(-1)}` : "";
+    this.markOutdated();
     document.dispatchEvent(new Event("lessons:cells-changed"));
   }
 
@@ -188,14 +191,24 @@ export class Page {
     const listings = this.listings.cells.filter((each) => !cell.magic || each.number < cell.number);
     const broken = await this.listings.apply(listings);
     cell.stop.hidden = true;
-    if (broken)
-      cell.say(
-        "Not run, because an edited listing failed. ",
-        button("Go to the listing", () => this.openOne(broken)),
-      );
+    if (broken) this.blame(cell, broken);
     else await cell.run(this.above(cell));
     this.listings.announce();
     this.report(broken ?? cell);
+  }
+
+  blame(cell, broken) {
+    const link = button("Go to the listing", () => this.openOne(broken));
+    cell.say("Not run, because an edited listing failed. ", link);
+  }
+
+  /** Mark the outputs that predate an edit, without moving the line in which the reader is typing. */
+  markOutdated() {
+    const [original, current] = ["original", "text"].map((key) => this.listings.version(key));
+    const anchor = document.activeElement.closest(".cell");
+    const top = anchor?.getBoundingClientRect().top;
+    for (const cell of this.cells) cell.markIfOutdated(original, current);
+    if (anchor) window.scrollBy({ top: anchor.getBoundingClientRect().top - top, behavior: "instant" });
   }
 
   report(cell) {
@@ -211,6 +224,8 @@ export class Page {
   }
 
   async runDown() {
+    const broken = await this.listings.apply(); // The examples above a listing use it too.
+    if (broken?.failed instanceof Error) return this.report(broken); // The reader has stopped it.
     for (const cell of this.cells) {
       this.say(`Running cell ${cell.number} of ${this.cells.length}.`);
       await cell.run();
