@@ -4,12 +4,12 @@ from __future__ import annotations
 
 import pytest
 
+from lessons.check import sweep
 from lessons.foundations.simulation.study.checks import scenarios
 from lessons.foundations.simulation.study.checks.naive import Register, WriteTotal
+from lessons.foundations.simulation.study.minimal_naive import NoSync, VolatileTable
 from lessons.minimal import simulation as minimal
 from lessons.minimal.simulation import (
-    Counter,
-    CounterClient,
     Disk,
     EventQueue,
     Simulator,
@@ -17,7 +17,6 @@ from lessons.minimal.simulation import (
     scenario,
 )
 from lessons.node import Node
-from lessons.sim import DiskModel, Simulation
 
 INVARIANTS = [minimal.NoLostUpdates, minimal.AtMostOnce]
 
@@ -53,19 +52,8 @@ def test_handler_name_is_the_message_class_in_snake_case() -> None:
     assert vars(sim.processes["counter"].node)["total"] == 5
 
 
-def test_timers_do_not_survive_a_restart() -> None:
-    sim = Simulator(1)
-    fired: list[float] = []
-
-    class Sleeper(Node):
-        def start(self) -> None:
-            self.after(5.0, lambda: fired.append(sim.events.now))
-
-    sim.add("node", Sleeper)
-    sim.events.schedule(1.0, sim.crash, "node")
-    sim.events.schedule(2.0, sim.start, "node")
-    sim.run(until=10.0)
-    assert fired == [7.0]
+def test_simulator_passes_its_checks_on_random_inputs() -> None:
+    assert sweep(scenarios.SWEEPS["minimal_inputs"], range(10)).holds
 
 
 def test_seed_determines_the_trace() -> None:
@@ -84,17 +72,6 @@ def test_counter_is_safe_and_live_for_1000_seeds() -> None:
         assert nodes["alice"]["acknowledged"] == nodes["bob"]["acknowledged"] == 3
 
 
-class NoSync(Counter):
-    def save(self) -> None:
-        self.disk.put("state", (self.total, self.last_applied))
-
-
-class VolatileTable(Counter):
-    def start(self) -> None:
-        super().start()
-        self.last_applied = {}
-
-
 @pytest.mark.parametrize(
     ("counter", "invariant"), [(NoSync, "NoLostUpdates"), (VolatileTable, "AtMostOnce")]
 )
@@ -109,15 +86,7 @@ def test_naive_counter_fails_only_with_a_crash(
 @pytest.mark.parametrize("count", [50, pytest.param(1000, marks=pytest.mark.extended)])
 def test_same_nodes_run_in_the_full_simulator(count: int) -> None:
     for seed in range(count):
-        sim = Simulation(
-            seed,
-            network=scenarios.LOSSY,
-            disk=DiskModel(sync=0.002),
-            invariants=[scenarios.NoLostUpdates, scenarios.AtMostOnce],
-        )
-        sim.add("counter", Counter)
-        sim.add(["alice", "bob"], CounterClient, additions=10)
-        sim.inject_random_faults(scenarios.NEMESIS, until=1.0)
+        sim = scenarios.minimal_trial(seed)
         assert sim.run(until=30.0).violation is None
-        assert sim.state["counter"].total == 20
+        assert sim.state["counter"].total == 40
         assert list(scenarios.AllAcknowledged(sim)) == []

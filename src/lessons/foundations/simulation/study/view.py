@@ -93,7 +93,7 @@ def draw_lost_update(moment: Moment) -> Content:
 
 
 def memory_and_disk(moment: Moment) -> Box:
-    """Draw the counter, with the contents of its memory and of its disk."""
+    """Draw the counter, with its memory and, if that is watched, its disk."""
     counter = moment["counter"]
     memory: list[Content] = [Text("erased", tone="muted")]
     if counter.up:
@@ -103,8 +103,10 @@ def memory_and_disk(moment: Moment) -> Box:
             memory.append(Text(f"{client.title()}: no. {number}"))
         if counter.fields.get("table") == {}:
             memory.append(Text("empty table", tone="muted"))
-    disk = [Chip(f"written: {counter.written}")]
-    parts = [Group("Memory", Column(memory, gap=4)), Group("Disk", Column(disk, gap=4))]
+    parts = [Group("Memory", Column(memory, gap=4))]
+    if "written" in counter.fields:
+        disk = [Chip(f"written: {counter.written}")]
+        parts.append(Group("Disk", Column(disk, gap=4)))
     return Box("Counter", Row(parts, gap=10, align="start"), node="counter")
 
 

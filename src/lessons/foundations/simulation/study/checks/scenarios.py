@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from lessons.check import Sweep, invariant
+from lessons.check import Sweep, input_sweep, invariant
 from lessons.foundations.simulation.counter import Counter, CounterClient
+from lessons.foundations.simulation.study.checks import random_inputs
 from lessons.minimal import simulation as minimal
 from lessons.node import Node
 from lessons.sim import DiskModel, Link, Nemesis, NodeState, Simulation, State
@@ -99,7 +100,7 @@ def trial(
 
 
 def AllAcknowledged(sim: Simulation) -> Iterator[str]:
-    """Liveness: every addition is acknowledged once the faults have been repaired."""
+    """Every addition is acknowledged once the faults have been repaired."""
     for client in _clients(sim.state):
         expected = sim.node(client.name).additions  # type: ignore[attr-defined]
         if client.acknowledged < expected:
@@ -132,4 +133,6 @@ SWEEPS = {
     "minimal": Sweep(
         minimal_trial, until=30.0, final_checks=AllAcknowledged, aimed=True
     ),
+    "minimal_inputs": input_sweep(*random_inputs.CHECKS),
 }
+LISTING_SWEEPS = {"minimal": 150, "minimal_inputs": 200}
