@@ -1,0 +1,105 @@
+"""*Test my edit* says no more than its runs have shown."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from random import Random
+from typing import Any
+
+import pytest
+
+from lessons.check import Sweep, input_sweep, invariant
+from lessons.classroom import EditReport, check_edit
+from lessons.sim import Simulation
+from tests.edits import edited
+
+CHECKS = "lessons.agreement.raft.study.checks"
+
+
+def cluster(seed: int) -> Simulation:
+    sim = Simulation(seed)
+    sim.add(["n1", "n2", "n3"], import_module("lessons.minimal.raft").RaftServer)
+    return sim
+
+
+def Elects(sim: Simulation) -> str | None:
+    """A leader is elected."""
+    return None if vars(sim.node("n1"))["leader"] else "n1 knows no leader"
+
+
+@invariant("Every number is small.")
+def Small(rng: Random) -> str:
+    return "7 is too large"
+
+
+ELECTION = Sweep(cluster, 1.0, Elects)
+
+
+def report(new: str, *sweeps: Sweep, **options: Any) -> EditReport:
+    """Replace Raft's comparison of logs, and test it with only these sweeps."""
+    with edited("raft", "RaftServer.is_up_to_date", "theirs >= ours", new):
+        # These copies of the modules are discarded with the edit.
+        scenarios = vars(import_module(f"{CHECKS}.scenarios"))
+        vars(import_module(f"{CHECKS}.counterexamples"))["COUNTEREXAMPLES"] = ()
+        scenarios["SWEEPS"] = {f"s{n}": each for n, each in enumerate(sweeps)}
+        scenarios["LISTING_SWEEPS"] = dict.fromkeys(scenarios["SWEEPS"], 2)
+        return check_edit("raft", **options)
+
+
+def test_a_pass_names_its_runs_and_properties(
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    text = report("print('mine') or True", ELECTION, effort=3).text()
+    assert "in 6 runs with your version of `RaftServer.is_up_to_date`" in text
+    assert "Properties checked: Elects." in text
+    assert "no proof" in text
+    printed = capsys.readouterr().out
+    assert "Run 1 of 6" in printed
+    assert "mine" not in printed
+
+
+def test_lost_progress_is_described_but_not_played() -> None:
+    found = report("False", ELECTION)
+    assert "had not happened after 1 s: “A leader is elected.”" in found.text()
+    assert "violat" not in found.text()
+    assert found.player() is None
+
+
+def test_a_failing_input_outranks_an_earlier_stall() -> None:
+    found = report("False", ELECTION, input_sweep(Small))
+    assert found.sentences[0] == "Small is violated: 7 is too large."
+    assert found.player() is None
+
+
+def test_an_exception_shows_its_line_and_the_run_so_far() -> None:
+    found = report("1 / 0", ELECTION)
+    assert found.outcome == "raised"
+    assert "in `is_up_to_date`, at `return 1 / 0`" in found.text()
+    assert "The run up to" in found.html()
+
+
+@pytest.mark.extended
+def test_a_run_without_an_end_is_cut_short() -> None:
+    assert "kept repeating events" in report("True", Sweep(cluster)).text()
+
+
+@pytest.mark.parametrize(
+    ("sweeps", "why"),
+    [
+        ([], "runs the listing"),
+        ([Sweep(cluster, 0.001)], "calls `RaftServer.is_up_to_date`"),
+        ([ELECTION, Sweep(cluster, 1.0, lambda sim: sim.missing)], "no longer fits"),
+    ],
+)
+def test_checks_that_do_not_run_are_no_pass(sweeps: list[Sweep], why: str) -> None:
+    found = report("True", *sweeps)
+    assert found.text().startswith("Could not test your edit")
+    assert why in found.text()
+
+
+@pytest.mark.parametrize("chapter", ["rft", "user_service", "last_ticket"])
+def test_invalid_arguments_are_named(chapter: str) -> None:
+    with pytest.raises(ValueError, match="chapter is"):
+        check_edit(chapter)
+    with pytest.raises(ValueError, match="effort is 0"):
+        check_edit("raft", effort=0)

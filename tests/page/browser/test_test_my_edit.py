@@ -1,0 +1,77 @@
+"""A reader edits a listing, tests the edit, and runs the examples again."""
+
+from __future__ import annotations
+
+from playwright.sync_api import Locator, Page, expect
+
+from tests.browser import save_screenshot
+from tests.page.browser.reader import TIMEOUT, Reader
+
+RAFT = "notebooks/agreement/raft"
+
+
+def change(page: Page, old: str, new: str) -> Locator:
+    """Type over some text in a listing, and return the listing's cell."""
+    magic, text = page.evaluate(
+        """old => LessonListings.cells.map((cell) => [cell.magic, cell.text])
+            .find(([, text]) => text.includes(old))""",
+        old,
+    )
+    cell = page.locator(f'div.cell:has([data-magic="{magic}"])')
+    if not cell.locator(".cm-content").count():
+        cell.get_by_role("button", name="Edit and run").click()
+    cell.locator(".cm-content").press("Control+A")
+    page.keyboard.insert_text(text.replace(old, new))
+    return cell
+
+
+def press(cell: Locator, name: str, expected: str) -> None:
+    cell.get_by_role("button", name=name, exact=True).click()
+    expect(cell).to_contain_text(expected, timeout=TIMEOUT)
+
+
+def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
+    page: Page, reader: Reader
+) -> None:
+    page.set_viewport_size({"width": 1366, "height": 640})
+    reader.open(RAFT)
+    cell = change(page, "theirs >= ours", "theirs >= ours")
+    press(cell, "Test my edit", "Change a line")
+    change(page, "theirs >= ours", "bool(theirs)")
+    press(cell, "Test my edit", "LeaderCompleteness is violated")
+    expect(cell.locator(".lesson-verdict")).to_be_in_viewport()
+    expect(cell.locator(".lp-title")).to_have_text("Your edit")
+    expect(cell.get_by_role("button", name="Next")).to_be_disabled()
+    save_screenshot(page, "test-my-edit.png")
+
+    change(page, "bool(theirs)", "ours <= theirs")
+    expect(cell).to_contain_text("This output is from an earlier edit")
+    cell.get_by_role("button", name="lab").click()
+    expect(page.locator(".ll-code").locator(cell)).to_be_visible()
+    press(cell, "Test again", "No failure was found")
+    save_screenshot(page, "test-my-edit-in-lab.png")
+    press(cell, "Search longer", "Running … Run ")
+    press(cell, "Stop", "Stopped")
+    assert page.errors == []  # type: ignore[attr-defined]
+
+
+def test_an_example_says_that_it_predates_an_edit_and_runs_in_place(
+    page: Page, reader: Reader
+) -> None:
+    reader.open(RAFT)
+    notices = page.locator(".lesson-outdated")
+    expect(notices).to_have_count(0)
+    listing = change(page, "theirs >= ours", "theirs >= our")
+    page.reload()
+    opening = reader.cell(1)
+    expect(opening).to_contain_text("from the book’s code, before your edit")
+    press(opening, "Run again", "cannot continue, because the edited listing raised")
+    expect(opening.locator(".traceback")).to_be_hidden()
+    expect(opening.locator(notices)).to_have_count(0)
+    save_screenshot(page, "stopped-example.png")
+
+    listing.get_by_role("button", name="Restore original").click()
+    expect(notices).to_have_count(1)
+    opening.get_by_role("button", name="Run again").click()
+    expect(notices).to_have_count(0, timeout=TIMEOUT)
+    expect(opening).not_to_contain_text("our edit")
