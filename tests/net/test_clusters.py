@@ -18,7 +18,7 @@ from typing import Any
 import pytest
 
 from lessons.agreement.raft import Entry, Raft
-from lessons.agreement.raft.study.checks.workload import Proposer
+from lessons.agreement.raft.study.checks.workload import CommandWriter
 from lessons.cli import main
 from lessons.foundations.simulation.counter import CounterClient
 from lessons.net import (
@@ -268,7 +268,7 @@ async def propose(made: ClusterDirectory, *commands: str) -> None:
     """Propose the commands and wait until all are confirmed."""
     names = tuple(made.addresses)
     station = NodeServer(
-        made.setup("ann"), lambda: Proposer(servers=names, commands=commands)
+        made.setup("ann"), lambda: CommandWriter(servers=names, commands=commands)
     )
     await station.start()
     await until(lambda: station.node.confirmed == len(commands), f"for {commands}")

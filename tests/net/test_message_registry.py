@@ -19,7 +19,7 @@ from lessons.agreement.raft.messages import (
     NotLeader,
     Propose,
 )
-from lessons.agreement.raft.study.checks.workload import Proposer
+from lessons.agreement.raft.study.checks.workload import CommandWriter
 from lessons.agreement.replicated_kv import KVClient, KVServer
 from lessons.agreement.replicated_kv.messages import Consistency, Read
 from lessons.net.errors import Malformed
@@ -224,7 +224,7 @@ json_data = st.recursive(
 def test_arbitrary_json_is_decoded_to_a_message_or_rejected(
     index: Any, fields: Any
 ) -> None:
-    for vocabulary in (VOCABULARY, MessageRegistry.of(Raft, Proposer)):
+    for vocabulary in (VOCABULARY, MessageRegistry.of(Raft, CommandWriter)):
         try:
             got = vocabulary.unpack(index, fields)
         except Malformed:
@@ -356,7 +356,7 @@ def test_the_digest_depends_on_field_types() -> None:
     )
 
 
-RAFT = MessageRegistry.of(Raft, Proposer)
+RAFT = MessageRegistry.of(Raft, CommandWriter)
 APPEND = RAFT.messages.index(AppendEntries)
 
 

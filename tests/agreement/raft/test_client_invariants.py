@@ -20,7 +20,7 @@ from lessons.agreement.raft.study.checks.invariants import (
     NoStaleReads,
 )
 from lessons.agreement.raft.study.checks.scenarios import raft_run
-from lessons.agreement.raft.study.checks.workload import Proposer
+from lessons.agreement.raft.study.checks.workload import CommandWriter
 from lessons.node import Node
 from lessons.sim import NodeState, Simulation, State
 from lessons.trace import Changed
@@ -201,7 +201,7 @@ def test_clients_record_both_known_and_unknown_outcomes() -> None:
         ProposalResult(4, ""),
     )
     sim.add("n1", Oracle, answers=answers)
-    sim.add("alice", Proposer, servers=("n1",), commands=("x",))
+    sim.add("alice", CommandWriter, servers=("n1",), commands=("x",))
     history = sim.run(2.0).history()
     assert [operation.outcome for operation in history] == [
         "fail",

@@ -17,7 +17,7 @@ from lessons.agreement.raft.messages import (
 from lessons.agreement.raft.storage import Storage
 from lessons.agreement.raft.study.checks.audit import Ledger
 from lessons.agreement.raft.study.checks.invariants import leader_of
-from lessons.agreement.raft.study.checks.workload import Operator, Proposer, Reader
+from lessons.agreement.raft.study.checks.workload import CommandWriter, Operator, Reader
 from lessons.sim import Constant, DiskModel, Link, Simulation
 from lessons.trace import Faulted
 from tests.agreement.raft.stage import QUIET, Stage, append, entries, piece
@@ -148,7 +148,7 @@ def served(
     """
     sim = Simulation(5, network=Link(Constant(0.002)), disk=DiskModel(sync=0.001))
     sim.add(NAMES, Raft, voters=NAMES)
-    sim.add("alice", Proposer, servers=NAMES, commands=COMMANDS)
+    sim.add("alice", CommandWriter, servers=NAMES, commands=COMMANDS)
     for name, size in capacity.items():
         sim.at(at).limit_disk(name, size)
     if restart:
@@ -169,7 +169,7 @@ def test_as_long_as_a_majority_has_disk_space_its_clients_are_served(full: str) 
 def test_followers_with_full_disks_still_confirm_the_leader_for_reads() -> None:
     sim = Simulation(5, network=Link(Constant(0.002)), disk=DiskModel(sync=0.001))
     sim.add(NAMES, Raft, voters=NAMES)
-    sim.add("alice", Proposer, servers=NAMES, commands=COMMANDS)
+    sim.add("alice", CommandWriter, servers=NAMES, commands=COMMANDS)
     sim.add("bob", Reader, servers=NAMES, times=2000)
     sim.run(until=1)
     leader = leader_of(sim.state)
@@ -198,7 +198,7 @@ def test_an_early_snapshot_frees_disk_space_and_survives_a_restart() -> None:
 def test_a_follower_catches_up_though_its_disk_is_smaller_than_a_batch() -> None:
     sim = Simulation(5, network=Link(Constant(0.002)))
     sim.add(NAMES, Raft, voters=NAMES)
-    sim.add("alice", Proposer, servers=NAMES, commands=COMMANDS[:70])
+    sim.add("alice", CommandWriter, servers=NAMES, commands=COMMANDS[:70])
     sim.at(0).limit_disk("n3", 5000)
     sim.at(0.01).crash("n3")
     sim.at(2).restart("n3")
@@ -225,7 +225,7 @@ def test_a_leader_serves_reads_even_if_all_disks_are_full() -> None:
     sim.add(
         NAMES, Raft, voters=NAMES, machine=Ledger
     )  # its state is as long as its log
-    sim.add("alice", Proposer, servers=NAMES, commands=COMMANDS)
+    sim.add("alice", CommandWriter, servers=NAMES, commands=COMMANDS)
     sim.add("bob", Reader, servers=NAMES, times=2000)
     for name in NAMES:
         sim.at(0).limit_disk(name, 10_000)
@@ -263,7 +263,7 @@ def test_a_corrupt_server_stops_with_an_error_and_the_others_continue(
 ) -> None:
     sim = Simulation(5, network=Link(Constant(0.002)), disk=DiskModel(sync=0.001))
     sim.add(NAMES, Raft, voters=NAMES)
-    sim.add("alice", Proposer, servers=NAMES, commands=COMMANDS)
+    sim.add("alice", CommandWriter, servers=NAMES, commands=COMMANDS)
     sim.at(1.0).corrupt_disk("n1", "raft.log", offset)
     sim.at(1.0).restart("n1")
     trace = sim.run(until=6)

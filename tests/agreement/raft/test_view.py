@@ -73,7 +73,7 @@ def test_a_leader_shows_follower_progress_instead_of_a_timer() -> None:
 def test_a_naive_design_is_watched_under_its_own_name() -> None:
     kind = watched(VotesForAnybody)
     assert kind.__name__ == "VotesForAnybody" and issubclass(kind, VotesForAnybody)
-    assert set(run(1, kind).nodes.values()) == {"VotesForAnybody", "Proposer"}
+    assert set(run(1, kind).nodes.values()) == {"VotesForAnybody", "CommandWriter"}
 
 
 @pytest.mark.parametrize(

@@ -8,7 +8,7 @@ from pathlib import Path
 import pytest
 
 from lessons.agreement.raft.study.checks.formal import steps
-from lessons.agreement.raft.study.checks.workload import Proposer
+from lessons.agreement.raft.study.checks.workload import CommandWriter
 from lessons.cli import main
 from lessons.net import ClusterDirectory, NodeServer, read_trace
 from lessons.net.cluster_dir import RECORDS
@@ -31,7 +31,7 @@ async def propose(made: ClusterDirectory, *commands: str) -> None:
     """Have commands executed."""
     station = NodeServer(
         made.setup("alice"),
-        lambda: Proposer(servers=tuple(made.addresses), commands=commands),
+        lambda: CommandWriter(servers=tuple(made.addresses), commands=commands),
     )
     await station.start()
     await until(lambda: station.node.confirmed == len(commands), f"for {commands}")

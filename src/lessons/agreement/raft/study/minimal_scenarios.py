@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from itertools import combinations
 from random import Random
 from typing import Any
 
@@ -11,17 +12,31 @@ from lessons.agreement.raft.study.checks.invariants import (
     AcknowledgedWritesSurvive,
     CommitsAreSafe,
     Persistence,
+    leader_of,
     servers,
 )
 from lessons.agreement.raft.study.checks.observation import watched
-from lessons.check import Sweep
+from lessons.check import Succeeds, Sweep, invariant
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.raft import ProposalResult, Propose, RaftServer
 from lessons.node import Client, TimedOut
-from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    LogNormal,
+    Nemesis,
+    Simulation,
+    script,
+)
 
 INVARIANTS = (*SAFETY, AcknowledgedWritesSurvive)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 FAULT_DURATION = 3.0  # Seconds. Figure 8 needs time for four elections.
+SCRIPTED_RANGE = (0.15, 0.3)  # The election timeouts for which the scripts were timed.
+PATIENCE = 15.0  # Seconds for which a check waits for progress.
+ROUNDS = 10
+ROUND_DURATION = 0.1  # Seconds.
 COMMANDS = tuple("abcdefghijkl")
 
 
@@ -51,6 +66,11 @@ class Writer(Client):
     def other_server(self) -> str:
         """Choose the server to try when no leader is known."""
         return self.rng.choice(self.servers)
+
+    async def ask_propose_to(self, server: str, command: str) -> None:
+        """Propose a command, starting at the given server."""
+        self.target = server
+        await self.ask_propose(command)
 
     async def ask_propose(self, command: str) -> None:
         """Propose a command, following redirects."""
@@ -91,8 +111,9 @@ def scripted(
     Args:
         design: The minimal server or a subclass.
         size: The number of servers.
-        timeouts: Fixed election timeouts in seconds. The other servers start an
-            election only when the script asks them to ``time_out``.
+        timeouts: Fixed election timeouts in seconds, which are scaled if the design's
+            range is not ``SCRIPTED_RANGE``. The other servers start an election only
+            when the script asks them to ``time_out``.
         logs: The initial logs, in the notation of ``WatchedMinimal``.
         term: The initial term.
         client: Whether to add Alice.
@@ -104,11 +125,13 @@ def scripted(
         invariants=[each for each in INVARIANTS if each is not Persistence],
     )
     server_class = watched(design)
+    scale = sum(design.election_timeout) / sum(SCRIPTED_RANGE)
+    interval = 2 * design.heartbeat_interval  # Fewer heartbeats keep a picture clear.
     for name in server_names(size):
-        timeout = (timeouts or {}).get(name, NEVER)
+        timeout = scale * timeouts[name] if timeouts and name in timeouts else NEVER
         settings: dict[str, Any] = {"term": term, "log": (logs or {}).get(name, "")}
         settings["election_timeout"] = (timeout, timeout)
-        sim.add(name, server_class, heartbeat_interval=0.1, **settings)
+        sim.add(name, server_class, heartbeat_interval=interval, **settings)
     if client:
         sim.add("alice", Writer, servers=server_names(size))
     return sim
@@ -126,7 +149,8 @@ def lost_write(design: type[RaftServer]) -> Simulation:
 def failover(seed: int) -> Simulation:
     """Five servers with random timeouts elect a leader, which then crashes."""
     sim = Simulation(seed, network=Link(LogNormal(0.015, 0.2)), invariants=INVARIANTS)
-    sim.add(server_names(5), watched(RaftServer), heartbeat_interval=0.075)
+    interval = 1.5 * RaftServer.heartbeat_interval
+    sim.add(server_names(5), watched(RaftServer), heartbeat_interval=interval)
     sim.run(until=0.34)
     for server in servers(sim.state):
         if server.leader == server.name:
@@ -206,20 +230,132 @@ def with_faults(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
     return sim
 
 
+#: Races that random faults rarely produce: the logs in term 2, and a script.
+RACES: tuple[tuple[dict[str, str], str], ...] = (
+    (  # An old request reaches n2 after it has acknowledged a later entry.
+        {},
+        "0 isolate n3; 0.01 n1 time_out; 0.04 delay n1 n2 2 0.1; 0.05 alice propose x;"
+        "0.15 crash n1; 0.16 heal; 0.17 n3 time_out; 0.2 n3 time_out",
+    ),
+    (  # n2 replaces an entry, and restarts before it writes anything else.
+        {"n2": "2"},
+        "0.01 n1 time_out; 0.035 isolate n3; 0.06 crash n1; 0.06 restart n2;"
+        "0.07 heal; 0.08 n2 time_out",
+    ),
+    (  # A vote reaches n1 in the next term, in which the voter supports n3.
+        {},
+        "0.01 n1 time_out; 0.015 n3 time_out; 0.02 n3 time_out; 0.029 n1 time_out",
+    ),
+    (  # An acknowledgement reaches n1 when it leads again, with a different log.
+        {"n1": "1 1a 1b 1c", "n2": "1 1a 1b", "n3": "1 2"},
+        "0 isolate n3; 0.01 n1 time_out; 0.07 delay n2 n1 3 0.25; 0.07 restart n1;"
+        "0.07 heal; 0.08 n3 time_out; 0.11 n3 time_out; 0.29 n1 time_out;"
+        "0.315 cut n1 n2; 0.315 cut n1 n3; 0.34 n3 time_out",
+    ),
+    (  # Alice is still waiting for y when n1 applies z at its index.
+        {},
+        "0.01 n1 time_out; 0.06 cut n1 n2; 0.06 cut n1 n3; 0.06 alice propose x;"
+        "0.07 alice propose y; 0.09 n2 time_out; 0.12 heal; 0.14 alice propose_to n2 z",
+    ),
+)
+
+
+def with_rivals(seed: int) -> Simulation:
+    """Force an election in every round, and interrupt it or the new leader.
+
+    Logs then conflict far more often than if we waited for election timeouts. The
+    first seeds run ``RACES`` instead.
+    """
+    if seed in range(len(RACES)):
+        logs, steps = RACES[seed]
+        sim = scripted(RaftServer, 3, logs=logs, term=2)
+        sim.apply(script(steps))
+        return sim
+    rng = Random(seed)
+    names = server_names(rng.choice((3, 3, 5)))
+    sim = Simulation(
+        seed,
+        network=Link(LogNormal(0.005, rng.choice((0.1, 1.2))), duplicate=0.25),
+        disk=DiskModel(sync=0.0, keep=0.0),
+        invariants=(*INVARIANTS, CommitsAreSafe),
+    )
+    sim.add(names, watched(RaftServer))
+    sim.add("alice", Writer, servers=names)
+    for number, command in enumerate(COMMANDS[:ROUNDS]):
+        start = 0.001 + number * ROUND_DURATION
+        candidate, rival = rng.sample(names, 2)
+        sim.at(start).heal()
+        sim.at(start).ask(candidate, "time_out")
+        if rng.random() < 0.3:  # Replies arrive after their term has ended.
+            for name in (candidate, rival, candidate, rival):
+                sim.at(start + rng.uniform(0, 0.03)).ask(name, "time_out")
+        elif rng.random() < 0.7:
+            sim.at(start).isolate(rival)
+        if rng.random() < 0.5:  # Its no-op, or the command, reaches no other log.
+            others = [name for name in names if name != candidate]
+            delay = rng.choice((0.013, 0.023, 0.033))
+            sim.at(start + delay).bridge("alice", [candidate], others)
+        if rng.random() < 0.5:
+            sim.at(start + 0.03).ask("alice", "propose_to", [candidate, command])
+        if rng.random() < 0.4:
+            for name in names:
+                sim.at(start + 0.09).restart(name)
+    return sim
+
+
+def applied_lists(sim: Simulation) -> set[tuple[str, ...]]:
+    """Return the different lists of commands that running servers have applied."""
+    nodes: list[Any] = [sim.node(server.name) for server in servers(sim.state)]
+    return {tuple(node.applied) for node in nodes}
+
+
+@invariant("All servers apply the same commands in the same order.")
+def AppliedInSameOrder(sim: Simulation) -> Iterator[str]:
+    """Compare the state machines themselves, instead of the logs."""
+    for first, second in combinations(sorted(applied_lists(sim)), 2):
+        if first != second[: len(first)]:
+            yield f"one server has applied {list(first)}, and another {list(second)}"
+
+
 def AllCommandsApplied(sim: Simulation) -> Iterator[str]:
-    """Soon after the last fault, all servers have applied the same, complete list."""
-    deadline = sim.now + 15.0
-    while True:
-        nodes: list[Any] = [sim.node(server.name) for server in servers(sim.state)]
-        lists = {tuple(node.applied) for node in nodes}
-        if len(lists) == 1 and set(nodes[0].applied) == set(COMMANDS):
-            return
-        if sim.violation or sim.now > deadline:
-            yield f"the servers have applied {sorted(map(''.join, lists))}"
-            return
-        sim.run(until=sim.now + 0.1)
+    """After the last fault, every server applies every command."""
+
+    def is_complete() -> bool:
+        return [set(each) for each in applied_lists(sim)] == [set(COMMANDS)]
+
+    if not eventually(sim, is_complete, within=PATIENCE, every=0.1):
+        fewest = min(len(set(each)) for each in applied_lists(sim))
+        yield f"a server has applied only {fewest} of the {len(COMMANDS)} commands"
+
+
+def MajorityMakesProgress(sim: Simulation) -> Iterator[str]:
+    """A write succeeds while a minority of the servers is down."""
+    names = [server.name for server in servers(sim.state)]
+    leader = leader_of(sim.state)
+    down = sorted(names, key=lambda name: name != leader)[: (len(names) - 1) // 2]
+    for name in names:
+        if name in down:
+            sim.faults.crash(name)
+        else:
+            sim.faults.ask(name, "time_out")  # The first vote is split.
+
+    def is_acknowledged() -> bool:
+        sim.faults.ask("alice", "propose", ["z"])
+        return bool(sim.state["alice"].acknowledged[1] == "z")
+
+    if not eventually(sim, is_acknowledged, within=PATIENCE, every=0.2):
+        yield f"no write succeeds without {' and '.join(down)}, of {len(names)} servers"
 
 
 MINIMAL_SWEEP = Sweep(
-    with_faults, until=FAULT_DURATION + 0.1, final_checks=AllCommandsApplied, aimed=True
+    with_faults,
+    until=FAULT_DURATION + 0.1,
+    final_checks=(AppliedInSameOrder, AllCommandsApplied, MajorityMakesProgress),
+    aimed=True,
+)
+RIVALS_SWEEP = Sweep(
+    with_rivals,
+    until=ROUNDS * ROUND_DURATION,
+    final_checks=AppliedInSameOrder,
+    work=Succeeds("Propose"),
 )

@@ -163,7 +163,9 @@ class ClusterPicture:
             return (f"✕ {text}", "failed") if is_stale else (text, "ok")
         if operation.name != "Propose":
             return f"request {status}", tone
-        if tone == "ok" or operation.args[0] == command:
+        if type(operation.value).__name__ == "NotLeader":
+            status, tone = OUTCOMES["fail"]
+        elif tone == "ok" or operation.args[0] == command:
             status, tone = ("committed", "ok")
         return f"{shorten(str(operation.args[0]), 56)} {status}", tone
 

@@ -31,14 +31,14 @@ from lessons.agreement.raft.study.checks.invariants import (
 )
 from lessons.agreement.raft.study.checks.workload import (
     Administrator,
+    CommandWriter,
     HastyAdministrator,
     OpenLoopWriter,
-    Proposer,
     RandomReader,
     Reader,
     SequentialWriter,
 )
-from lessons.agreement.raft.study.minimal_scenarios import MINIMAL_SWEEP
+from lessons.agreement.raft.study.minimal_scenarios import MINIMAL_SWEEP, RIVALS_SWEEP
 from lessons.check import Changes, Sweep, invariant
 from lessons.sim import (
     KINDS,
@@ -108,7 +108,7 @@ def raft_run(
     )
     sim.add(
         "alice",
-        Proposer,
+        CommandWriter,
         servers=names,
         commands=tuple(f"a{number}" for number in range(1, commands + 1)),
     )
@@ -408,5 +408,7 @@ SWEEPS = {
     for name, size in {"three": 3, "five": 5, "seven": 7}.items()
 } | {
     "minimal": MINIMAL_SWEEP,
+    "minimal_rivals": RIVALS_SWEEP,
     "changes": Sweep(constant_changes, 2.8, work=Changes("voters")),
 }
+LISTING_SWEEPS = {"minimal": 12, "minimal_rivals": 30}

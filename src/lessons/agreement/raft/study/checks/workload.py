@@ -93,7 +93,7 @@ class RaftClient(Client):
             self.read = number, done.index, done.result
 
 
-class Proposer(RaftClient):
+class CommandWriter(RaftClient):
     """Proposes commands in order, retrying each until it is acknowledged."""
 
     watched = ("confirmed", *RaftClient.watched)

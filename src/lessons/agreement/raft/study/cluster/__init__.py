@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from lessons.agreement.raft import Raft, RaftConfig
-from lessons.agreement.raft.study.checks.workload import Proposer
+from lessons.agreement.raft.study.checks.workload import CommandWriter
 from lessons.net import Cluster
 from lessons.node import Node
 
@@ -20,12 +20,12 @@ def server(name: str, names: tuple[str, ...]) -> Node:
 
 def client(name: str, names: tuple[str, ...]) -> Node:
     """Create a client that proposes ten commands."""
-    return Proposer(servers=names, commands=COMMANDS)
+    return CommandWriter(servers=names, commands=COMMANDS)
 
 
 CLUSTER = Cluster(
     server,
     client,
-    kinds=(Raft, Proposer),
-    steady_client=lambda name, names: Proposer(names, COMMANDS[:1]),
+    kinds=(Raft, CommandWriter),
+    steady_client=lambda name, names: CommandWriter(names, COMMANDS[:1]),
 )

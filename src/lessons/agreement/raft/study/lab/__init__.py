@@ -210,6 +210,7 @@ CHALLENGES = (TWO_LEADERS, ERASED_WRITE, STALE_CANDIDATE, FIGURE_8)
 
 
 NEVER = 1e6  # An election timeout that no run reaches, in seconds.
+SHORTEST, LONGEST = sorted(RaftServer.election_timeout)
 DESIGNS = {
     CORRECT: for_lab(RaftServer),
     NAIVE_COMMIT: for_lab(minimal_naive.CommitsOldTermEntries),
@@ -235,7 +236,7 @@ def raft_lab(
     spread: float = 0.5,
     loss: float = 0.0,
     election_timers: bool = True,
-    election_timeout: tuple[float, float] = (0.15, 0.3),
+    election_timeout: tuple[float, float] = (SHORTEST, LONGEST),
     pre_vote: bool = True,
     check_quorum: bool = True,
     lease: bool = False,
@@ -255,19 +256,19 @@ def raft_lab(
     voters = names[:servers]
     if not election_timers:
         election_timeout = (NEVER, 2 * NEVER)
-    options = RaftConfig(
-        election_timeout=election_timeout,
-        pre_vote=pre_vote,
-        check_quorum=check_quorum,
-        lease=lease,
-        compact_after=compact_after,
-        chunk_size=chunk_size,
-    )
     network = Link(LogNormal(latency, spread), loss=loss)
     is_full = issubclass(design, Raft)
     invariants = (*SAFETY, *CLIENT_GUARANTEES) if is_full else INVARIANTS
     sim = Simulation(seed, network=network, disk=DISK, invariants=invariants)
     if is_full:
+        options = RaftConfig(
+            election_timeout=election_timeout,
+            pre_vote=pre_vote,
+            check_quorum=check_quorum,
+            lease=lease,
+            compact_after=compact_after,
+            chunk_size=chunk_size,
+        )
         sim.add(voters, design, voters=voters, options=options)
         sim.add(names[servers:], design, options=options)
         sim.add("alice", LabOperator, servers=names)
@@ -309,7 +310,11 @@ LAB = Lab(
         "election_timers": BooleanField(help="Whether servers time out by themselves."),
         "loss": Number(0, 0.5, 0.05, help="The fraction of messages that are lost."),
         "election_timeout": RangeField(
-            0.01, 5, 0.01, "s", help="The range from which timeouts are drawn."
+            min(0.01, SHORTEST),
+            max(5, LONGEST),
+            0.01,
+            "s",
+            help="The range from which timeouts are drawn.",
         ),
         "spares": IntegerField(
             0,
