@@ -235,7 +235,7 @@ RACES: tuple[tuple[dict[str, str], str], ...] = (
     (  # An old request reaches n2 after it has acknowledged a later entry.
         {},
         "0 isolate n3; 0.01 n1 time_out; 0.04 delay n1 n2 2 0.1; 0.05 alice propose x;"
-        "0.15 crash n1; 0.16 heal; 0.17 n3 time_out; 0.2 n3 time_out",
+        "0.15 crash n1; 0.16 heal; 0.17 n2 time_out",
     ),
     (  # n2 replaces an entry, and restarts before it writes anything else.
         {"n2": "2"},

@@ -131,6 +131,8 @@ class WatchedMinimal(minimal.RaftServer):
     async def ask_time_out(self) -> None:
         """Make the election timer expire now."""
         if self.role is not minimal.Role.LEADER:
+            if self.election_timer:
+                self.election_timer.cancel()
             self.start_election()
 
 
