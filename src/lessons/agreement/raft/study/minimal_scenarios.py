@@ -68,8 +68,9 @@ class Writer(Client):
         return self.rng.choice(self.servers)
 
     async def ask_propose_to(self, server: str, command: str) -> None:
-        """Propose a command, starting at the given server."""
-        self.target = server
+        """Propose a command, starting at the given server if there is one."""
+        if server in self.servers:
+            self.target = server
         await self.ask_propose(command)
 
     async def ask_propose(self, command: str) -> None:
@@ -248,9 +249,9 @@ RACES: tuple[tuple[dict[str, str], str], ...] = (
     ),
     (  # An acknowledgement reaches n1 when it leads again, with a different log.
         {"n1": "1 1a 1b 1c", "n2": "1 1a 1b", "n3": "1 2"},
-        "0 isolate n3; 0.01 n1 time_out; 0.07 delay n2 n1 3 0.25; 0.07 restart n1;"
-        "0.07 heal; 0.08 n3 time_out; 0.11 n3 time_out; 0.29 n1 time_out;"
-        "0.315 cut n1 n2; 0.315 cut n1 n3; 0.34 n3 time_out",
+        "0 isolate n3; 0.01 n1 time_out; 0.07 delay n2 n1 3 0.25; 0.07 heal;"
+        "0.07 isolate n1; 0.08 n3 time_out; 0.11 n3 time_out; 0.13 heal;"
+        "0.29 n1 time_out; 0.315 cut n1 n2; 0.315 cut n1 n3; 0.34 n3 time_out",
     ),
     (  # Alice is still waiting for y when n1 applies z at its index.
         {},

@@ -49,10 +49,8 @@ class LabWriter(Writer):
 
     async def ask_write(self, server: str = "n1") -> None:
         """Send the next write to a server, and follow its redirect."""
-        if server in self.servers:
-            self.target = server
         self.writes += 1
-        await self.ask_propose(f"{'zxy'[self.writes % 3]}={self.writes}")
+        await self.ask_propose_to(server, f"{'zxy'[self.writes % 3]}={self.writes}")
 
 
 class LabOperator(Operator):
