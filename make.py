@@ -32,6 +32,11 @@ SHARED_TESTS = (
     "tests/test_doctests.py",
     "tests/test_simulated.py",
 )
+LAB_OPTIONS = (
+    f"--LabApp.extra_labextensions_path={ROOT / 'book/_ext/jupyterlab'}",
+    # Among other things, runs labs in the kernel's main thread, which interrupts reach.
+    f"--LabApp.app_settings_dir={ROOT / 'book/_ext/jupyterlab/settings'}",
+)
 SKIPPED_LIST = ROOT / "_build" / "skipped-tests"
 RETRY_LIST = ROOT / "_build" / "second-try"
 GENERATED = ".venv _build build dist .mypy_cache .pytest_cache .ruff_cache .hypothesis"
@@ -124,15 +129,12 @@ def lab() -> None:
     environment.ensure("reader")
     writer = [environment.python(), "book/_ext/contents_page.py"]
     subprocess.run([*writer, environment.CONTENTS_PAGE], check=True)
-    extensions = ROOT / "book" / "_ext" / "jupyterlab"
     run(
         "jupyterlab",
         "--allow-root",
         f"--port={option('LAB_PORT', '8888')}",
         f"--LabApp.default_url=/lab/tree/{environment.CONTENTS_PAGE}",
-        f"--LabApp.extra_labextensions_path={extensions}",
-        # Saves widgets with a notebook, so that its players still work when reopened.
-        f"--LabApp.app_settings_dir={extensions / 'settings'}",
+        *LAB_OPTIONS,
     )
 
 

@@ -106,6 +106,14 @@ def test_make_lab_lists_every_notebook_in_the_order_of_the_book() -> None:
     assert links == ["tutorial", *pages]
 
 
+def test_links_to_projects_lead_to_their_text() -> None:
+    links = re.findall(r"\(\.\./(\S+README.md)", "\n".join(contents_page.lines()))
+    texts = ROOT.glob("src/lessons/projects/*/README.md")
+    assert sorted(ROOT / link for link in links) == sorted(texts)
+    for path in ROOT.glob("notebooks/*/*.ipynb"):
+        assert b"book/projects/" not in path.read_bytes(), "Only Sphinx fills that page"
+
+
 @pytest.mark.parametrize(
     "command",
     ["cluster raft", "serve replicated_kv", "chaos replicated_kv --at x", "kill n1"],

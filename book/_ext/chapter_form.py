@@ -7,6 +7,7 @@
 - A lab extends into the margin.
 - A short formula, or a number with its unit, stays on one line.
 - A link to the glossary is resolved, and carries the first sentence of the definition.
+- A link to a project's README leads to the page that includes it.
 """
 
 import re
@@ -28,6 +29,7 @@ FIRST_SECTIONS = ("Why it exists", "The problem")  # Of a chapter, and a case st
 DEEPER = "Deeper:"
 EXERCISE = re.compile(r"Exercise \d+: ")
 GLOSSARY = "book/glossary"
+PROJECT = re.compile(r"(?<=\.\./)src/lessons/(projects/\w+)/README\.md(?=[)#])")
 FORMULA = re.compile(r"\S*(?:\s[+=<>≤≥≈⊔\N{MINUS SIGN}\N{MULTIPLICATION SIGN}]\s\S*)+")
 QUANTITY = re.compile(r"\d\s(?:[mµn]?s|[kKMGT]i?B|km)\b")
 MAX_UNBROKEN = 20  # In characters. Longer formulas would widen tables on a phone.
@@ -35,6 +37,11 @@ WORK = (
     '<details class="lesson-work">'
     "<summary>Task, starter code, hints and solution</summary>"
 )
+
+
+def link_to_projects(app: Sphinx, page: str, source: list[str]) -> None:
+    """Retarget links to a README, which notebooks use because Jupyter can show it."""
+    source[0] = PROJECT.sub(r"book/\1.md", source[0])
 
 
 def shape(app: Sphinx, doctree: nodes.document) -> None:
@@ -188,6 +195,7 @@ def without_citations(definition: nodes.Node) -> str:
 
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
+    app.connect("source-read", link_to_projects)
     app.connect("doctree-read", shape, priority=900)
     app.connect("doctree-read", join_formulas, priority=901)
     app.add_post_transform(GlossaryLinks)

@@ -4,13 +4,18 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from curriculum_data import ELECTIVES, read_curriculum
+from curriculum_data import ELECTIVES, ROOT, read_curriculum
 
 INTRODUCTION = """\
 # Distributed Systems from Scratch, in Python
 
 Each chapter is a notebook. Open one, and choose *Run*, then *Run All Cells*, to make
-its players and its lab interactive.
+its players and its lab interactive. A notebook that you reopen shows still pictures
+until you run it again.
+
+To see a lab beside the listing that you are editing, right-click the margin to the left
+of the lab, and choose *Create New View for Cell Output*. Then drag the new tab to the
+right edge of the window.
 
 To write a protocol of your own, follow the [tutorial](tutorial.ipynb).
 """
@@ -26,6 +31,11 @@ def lines() -> Iterator[str]:
             label = " (elective)" if chapter.stage == ELECTIVES else ""
             yield f"- {link}{label}: {chapter.claim.removesuffix('.')}."
         yield ""
+    yield "## Projects\n"
+    yield "[Projects](../book/projects.md) explains how to start and check one.\n"
+    for path in sorted(ROOT.glob("src/lessons/projects/*/README.md")):
+        title = path.read_text(encoding="utf8").partition("\n")[0].removeprefix("# ")
+        yield f"- [{title}](../{path.relative_to(ROOT).as_posix()})"
 
 
 if __name__ == "__main__":

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import sys
 from pathlib import Path
 from typing import Any
 
@@ -11,6 +12,7 @@ from IPython.core.formatters import IPythonDisplayFormatter
 from lessons.classroom import BadExercise, NoExercise, check, solution, task
 from lessons.classroom.exercise import find, folder, read
 from lessons.viz import widget
+from tests.edits import edited
 
 NAME = "adding/adder"
 FAILURE_REPORT = (
@@ -315,11 +317,22 @@ def test_an_incomplete_file_says_what_it_lacks(
 
 
 def test_a_failed_import_is_removed_from_sys_modules(tmp_path: Path) -> None:
-    import sys
-
     path = tmp_path / "part" / "tale" / "bad.py"
     path.parent.mkdir(parents=True)
     path.write_text("1 / 0")
     with pytest.raises(ZeroDivisionError):
         read(path)
     assert "exercises.part.tale.bad" not in sys.modules
+
+
+def test_a_check_on_an_edited_listing_says_so_first(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.delenv("LESSONS_EXERCISES")
+    name = "hash_ring/racks"
+    with edited("hash_ring", "Ring.preference_list", " not in nodes", ""):
+        report = check(name, lambda *_: [])
+        assert "edited" not in check(name, None).text()
+    assert "edited listing `Ring.preference_list`" in report.text().splitlines()[0]
+    assert "Ring.preference_list" in report.html().partition("lesson-verdict")[0]
+    assert "edited" not in check(name, lambda *_: []).text()

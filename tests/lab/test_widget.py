@@ -32,8 +32,27 @@ def test_a_failing_request_gets_a_reply_and_still_raises_in_the_kernel(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
     answer, failed = replies_to("no request", monkeypatch)
-    assert answer["reply"] == {"refused": "the kernel was interrupted"}
+    assert answer["reply"]["lost"]
     assert failed == "and failed"
+
+
+def test_a_repeated_request_runs_once_and_the_next_widget_is_new_but_linked(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    lab = find("foundations/simulation")
+    monkeypatch.setattr(lab, "_widget", None)
+    seed, first = lab.widgets()["seed"], lab.live()
+    message = {"id": 7, "request": {"open": lab.name, "session": "a"}}
+    first._on_request(first, message, [])
+    session = first.api.sessions["a"]
+    assert lab.live() is first
+    first._on_request(first, message, [])
+    second = lab.live()
+    assert second is not first and second.api.sessions["a"] is session
+    seed.value = "41"
+    assert second.settings["seed"] == 41
+    _set(second, "seed", "42")
+    assert seed.value == "42"
 
 
 @pytest.mark.parametrize(

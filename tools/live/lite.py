@@ -37,6 +37,10 @@ OPTIONS = (
     "--no-libarchive",
     "--apps",
     "notebooks",
+    "--apps",
+    "tree",
+    "--apps",
+    "edit",  # The file browser opens text files in it.
 )
 
 
@@ -107,5 +111,8 @@ def settings(built: core.Built) -> dict[str, Any]:
     }
     return {
         "jupyter-lite-schema-version": 0,
-        "jupyter-config-data": {"litePluginSettings": {KERNEL: kernel}},
+        "jupyter-config-data": {
+            "litePluginSettings": {KERNEL: kernel},
+            "exposeAppInBrowser": True,  # For the browser tests.
+        },
     }

@@ -7,7 +7,9 @@ from importlib import import_module
 from random import SystemRandom
 from typing import Any
 
+from lessons.chapters import full_name
 from lessons.classroom.attempt import Outcome, assess, is_untouched
+from lessons.classroom.editing import edited_sections
 from lessons.classroom.exercise import Exercise, find
 from lessons.classroom.show import highlight
 from lessons.viz.html_helpers import escape, folded
@@ -58,6 +60,7 @@ class CheckReport(Displayable):
         passed: The number of checks that passed.
         first_failure: The first failed outcome, or None.
         attempted: Whether the reader has started on the exercise.
+        edited: The names of the chapter's edited listings, on which the checks ran.
     """
 
     def __init__(
@@ -74,6 +77,8 @@ class CheckReport(Displayable):
             and self.passed == 0
             and all(outcome.unwritten for outcome in failures)
         )
+        chapter = full_name(exercise.name.partition("/")[0])
+        self.edited = edited_sections(chapter) if chapter and self.attempted else ()
 
     def __repr__(self) -> str:
         return f"Report({self.headline()!r})"
@@ -93,9 +98,21 @@ class CheckReport(Displayable):
             return f"{self.exercise.name}: all {total} sample checks pass"
         return f"{self.exercise.name}: {self.passed} of {total} sample checks pass"
 
+    def _warning(self) -> str:
+        """Name the edited listings, in Markdown."""
+        names = ", ".join(f"`{name}`" for name in self.edited)
+        noun = "listing" if len(self.edited) == 1 else "listings"
+        return (
+            f"These checks ran on your edited {noun} {names}, which can change what "
+            "they expect. To be sure of the result, restore the book's code and run "
+            "this cell again."
+        )
+
     def text(self) -> str:
         """Return the summary, checks, first failure and hint as plain text."""
         parts = [self.headline()]
+        if self.edited:
+            parts.insert(0, self._warning())
         if self.attempted:
             parts += [
                 f"  {_word(outcome)}  {outcome.claim}" for outcome in self.outcomes
@@ -128,6 +145,8 @@ class CheckReport(Displayable):
         """Return the summary, checks, first failure and hint as HTML."""
         css = "held" if self else "broken" if self.attempted else "open"
         parts = [f'<p class="lesson-verdict {css}">{escape(self.headline())}</p>']
+        if self.edited:
+            parts.insert(0, f'<p class="lesson-hint">{phrase(self._warning())}</p>')
         if self.attempted:
             checks = (
                 f"<li>{_word(outcome)}: {escape(outcome.claim)}</li>"

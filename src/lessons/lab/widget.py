@@ -35,10 +35,16 @@ def own(name: str) -> str:
     return files("lessons.lab").joinpath("static", name).read_text(encoding="utf-8")
 
 
-def make(lab: BaseLab) -> Any:
-    """Create the widget for a lab. Needs anywidget."""
+def make(lab: BaseLab, previous: Any = None) -> Any:
+    """Create a widget that shares the runs and settings of the lab's previous one."""
+    import traitlets
+
+    api = previous.api if previous else LabApi(_finder(lab))
     settings = {"seed": lab.start.seed, **lab.defaults}
-    return widget_class()(lab, document=page.document(lab), settings=settings)
+    made = widget_class()(lab, api, document=page.document(lab), settings=settings)
+    if previous:
+        traitlets.link((previous, "settings"), (made, "settings"))
+    return made
 
 
 def _finder(lab: BaseLab) -> Callable[[object], BaseLab]:
@@ -67,31 +73,40 @@ def widget_class() -> Any:
         document = traitlets.Dict().tag(sync=True)
         settings = traitlets.Dict().tag(sync=True)
 
-        def __init__(self, lab: BaseLab, **values: Any) -> None:
+        def __init__(self, lab: BaseLab, api: LabApi, **values: Any) -> None:
             self._lab = lab
-            self._api = LabApi(_finder(lab))
+            self.api = api
+            self.is_unheard = False  # Whether a front end has had to ask twice.
+            self._opened: dict[object, Any] = {}  # The replies to "open", by ID.
             super().__init__(**values)
             self.on_msg(self._on_request)
 
         @property
         def state(self) -> dict[str, Any]:
             """The JSON form of the run that the reader used last."""
-            states = [each.run.state for each in self._api.sessions.values()]
+            states = [each.run.state for each in self.api.sessions.values()]
             return (states[-1] if states else self._lab.start).to_json()
 
         def _on_request(self, _: Any, content: dict[str, Any], buffers: Any) -> None:
             number = content.get("id")
-            reply = {"refused": "the kernel was interrupted"}
+            # An interrupt leaves the run in the middle of a step, so it cannot go on.
+            reply = {"lost": True, "message": "Interrupted.", "refused": "Interrupted."}
             request = content.get("request", {})
+            if number in self._opened:  # A retry would enter an endless loop again.
+                self.is_unheard = True
+                self.send({"id": number, "reply": self._opened[number]})
+                return
             try:
                 if request.get("restore"):
                     restore_listings()
-                reply = self._api.answer(
+                reply = self.api.answer(
                     request,
                     lambda part: self.send({"id": number, "done": part}),
                 )
             finally:  # Always reply, or the front end would wait for ever.
                 self.send({"id": number, "reply": reply})
+                if "open" in request:
+                    self._opened[number] = reply
 
         def __repr__(self) -> str:
             return f"LessonLab({self._lab.name!r})"

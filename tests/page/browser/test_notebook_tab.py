@@ -5,11 +5,12 @@ from __future__ import annotations
 from typing import TYPE_CHECKING
 
 import pytest
+from playwright.sync_api import expect
 
-from tests.lab.browser.visitor import Visitor
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.reader import SECOND, TIMEOUT
 from tests.page.browser.tab import move_a_slider, open_notebook, run
+from tests.viz.browser.student import Student
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -44,25 +45,41 @@ def test_widgets_and_players_work_under_the_policy_without_external_requests(
     assert [text for text in said if "Content Security Policy" in text] == []
 
 
-def test_run_all_skips_cells_that_a_browser_cannot_run(
+def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
     page: Page, address: str, site: Path
 ) -> None:
     needs_python(site)
-    page.set_default_timeout(3 * TIMEOUT)
-    page.goto(f"{address}/lite/notebooks/index.html?path=partitioning/hash_ring.ipynb")
-    page.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for()
-    page.get_by_role("menuitem", name="Run").click()
-    page.get_by_text("Run All Cells", exact=True).click()
-    pending = page.locator(".jp-InputPrompt", has_text="*").first
-    pending.wait_for(state="attached")
-    pending.wait_for(state="detached")
+    path = "partitioning/hash_ring.ipynb"
+    student = Student(page, f"{address}/lite/notebooks/index.html?path={path}")
+    student.command("notebook:run-all-cells")
     outputs = page.locator(".jp-OutputArea-output").all_text_contents()
     assert [text for text in outputs if "Traceback (most recent" in text] == []
     assert any("Skipped: this cell needs matplotlib" in text for text in outputs)
     assert "[ ]:" not in page.locator(".jp-InputPrompt").all_text_contents()
-    visitor = Visitor(page.locator(".ll"))
+
+    student.solve("hash_ring/monotonicity")
+    student.edit("if token.node not in nodes:", "if token.node:")
+    exercises = student.exercises()
+    student.come_back_twice()
+    assert student.exercises() == exercises
+    assert student.missing_outputs() == []
+    expect(student.cell("if token.node:")).to_contain_text("%%minimal")
+    report = student.cell('check("hash_ring/monotonicity"').locator(".lesson-report")
+    expect(report).to_contain_text("monotonicity: all")
+    expect(report).to_have_css("border-radius", "10px")
+    visitor = student.run_lab()
     visitor.press("Add a node")
     visitor.sees("E joins.")
+
+    with page.context.expect_page() as opened:
+        student.cell("install.md").locator("a[href*='install.md']").click()
+    expect(opened.value).to_have_url(f"{address}/book/install.html")
+    page.get_by_role("menuitem", name="File").click()
+    with page.context.expect_page() as opened:
+        page.get_by_text("Open…").click()
+    files = opened.value.locator(".jp-DirListing-item")
+    files.get_by_text("partitioning").dblclick(timeout=TIMEOUT)
+    files.get_by_text("hash_ring.ipynb").wait_for()
 
 
 def is_foreign(url: str) -> bool:

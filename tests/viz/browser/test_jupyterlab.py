@@ -3,24 +3,17 @@
 from __future__ import annotations
 
 import json
-import os
-import re
-import shutil
-import subprocess
-import sys
 from collections.abc import Iterator
 from pathlib import Path
 from typing import TYPE_CHECKING
 
 import pytest
-import urllib3
-from urllib3.util import Retry
 
-from lessons.ports import free_ports
+from make import LAB_OPTIONS
 from tests.browser import save_screenshot
 from tests.lab.browser.visitor import Visitor
-from tests.source import ROOT
 from tests.viz.browser.driving import position
+from tests.viz.browser.student import TIMEOUT, Student, jupyterlab
 from tools.notebooks.links import expand
 
 if TYPE_CHECKING:
@@ -55,9 +48,6 @@ sim.add(["a", "b"], Ponger)
 sim.run(until=5).play(title="Ping and pong", caption="Two nodes answer each other.")
 """
 
-TIMEOUT = 180_000  # milliseconds; generous, for busy machines
-
-
 EXERCISES = Path(__file__).parents[2] / "classroom" / "exercises"
 REPORT = f"""
 import os
@@ -82,13 +72,26 @@ ipywidgets.VBox([LAB.live(), servers, *others])
 """
 
 
-SHUT_DOWN_KERNELS = """async () => {
-    const headers = {"X-XSRFToken": document.cookie.match(/_xsrf=([^;]*)/)[1]};
-    for (const {id} of await (await fetch("/api/sessions")).json()) {
-        const response = await fetch(`/api/sessions/${id}`, {method: "DELETE", headers});
-        if (!response.ok) throw new Error(response.statusText);
-    }
-}"""  # noqa: E501
+ENDLESS = """
+from lessons.agreement.raft.study.lab import LAB
+from lessons.minimal.raft import RaftServer
+
+def endless(self):
+    while True:
+        pass
+
+LAB
+"""
+# The first widget's script takes three seconds to load, as on a busy computer.
+STALL = """() => {
+    const original = URL.createObjectURL;
+    const delay = "await new Promise((go) => setTimeout(go, 3000));";
+    URL.createObjectURL = (blob) => {
+        if (!blob.type.includes("javascript")) return original(blob);
+        URL.createObjectURL = original;
+        return original(new Blob([delay, blob], {type: blob.type}));
+    };
+}"""
 
 WORDS = expand("Some {term}`replicas <replica>` agree {cite}`lamport78`.")
 
@@ -118,75 +121,19 @@ def notebook_of(cell: dict[str, object]) -> str:
 def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start JupyterLab on loopback with a few notebooks, and yield its address."""
     tmp_path = tmp_path_factory.mktemp("lab")
-    (tmp_path / "work").mkdir()
-    for name, cell in (("one", CELL), ("two", REPORT), ("three", LAB)):
-        (tmp_path / "work" / f"{name}.ipynb").write_text(notebook(cell.strip()))
+    cells = {"one": CELL, "two": REPORT, "three": LAB, "four": ENDLESS}
+    for name, cell in cells.items():
+        (tmp_path / f"{name}.ipynb").write_text(notebook(cell.strip()))
     words = notebook_of({"cell_type": "markdown", "source": WORDS})
-    (tmp_path / "work" / "notebooks" / "part").mkdir(parents=True)
-    (tmp_path / "work" / "notebooks" / "part" / "words.ipynb").write_text(words)
-    (tmp_path / "work" / "saved.ipynb").write_text(notebook(REPORT.strip()))
-    (tmp_path / "work" / "book").mkdir()
-    shutil.copy(ROOT / "book" / "glossary.md", tmp_path / "work" / "book")
-    homes = (
-        "JUPYTER_CONFIG_DIR",
-        "JUPYTER_DATA_DIR",
-        "JUPYTER_RUNTIME_DIR",
-        "IPYTHONDIR",
-    )
-    (port,) = free_ports(1)
-    options = {
-        "ServerApp.ip": "127.0.0.1",
-        "ServerApp.port": port,
-        "ServerApp.port_retries": 0,
-        "ServerApp.root_dir": tmp_path / "work",
-        "IdentityProvider.token": "",
-        "LabApp.check_for_updates_class": (
-            "jupyterlab.handlers.announcements.NeverCheckForUpdate"
-        ),
-        "LabApp.news_url": "",
-        "LabApp.extra_labextensions_path": ROOT / "book" / "_ext" / "jupyterlab",
-        "LabApp.app_settings_dir": ROOT / "book" / "_ext" / "jupyterlab" / "settings",
-    }
-    with (tmp_path / "log").open("w") as log:
-        server = subprocess.Popen(
-            [sys.executable, "-m", "jupyter", "lab", "--no-browser", "--allow-root"]
-            + [f"--{name}={value}" for name, value in options.items()],
-            env={**os.environ, **{name: str(tmp_path / name) for name in homes}},
-            stdout=log,
-            stderr=subprocess.STDOUT,
-        )
-    try:
-        wait_until_it_answers(f"http://127.0.0.1:{port}")
-        yield f"http://127.0.0.1:{port}"
-    finally:
-        server.terminate()
-        server.wait()
-
-
-def wait_until_it_answers(address: str) -> None:
-    """Poll the server for up to 3 minutes; it logs its start before it listens."""
-    urllib3.PoolManager().request(
-        "GET",
-        f"{address}/api",
-        retries=Retry(total=360, backoff_factor=0.05, backoff_max=0.5),
-    )
+    (tmp_path / "notebooks" / "part").mkdir(parents=True)
+    (tmp_path / "notebooks" / "part" / "words.ipynb").write_text(words)
+    with jupyterlab(tmp_path, LAB_OPTIONS) as address:
+        yield address
 
 
 def run_cell(page: Page, address: str) -> None:
     """Open a notebook and run its cell."""
-    page.goto(f"{address}?reset")
-    page.locator(".jp-CodeCell .cm-content").click(timeout=TIMEOUT)
-    page.locator(".jp-Notebook-ExecutionIndicator[data-status=idle]").wait_for(
-        timeout=TIMEOUT
-    )
-    # JupyterLab ignores the key until it has finished connecting to the kernel.
-    prompt = page.locator(".jp-InputPrompt").first
-    for _ in range(60):
-        page.keyboard.press("ControlOrMeta+Enter")
-        page.wait_for_timeout(1000)
-        if re.search(r"[*\d]", prompt.inner_text()):
-            return
-    pytest.fail("the cell did not start")
+    Student(page, f"{address}?reset").command("notebook:run-cell")
 
 
 def errors(page: Page) -> list[str]:
@@ -212,29 +159,37 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
     )
 
 
-def test_a_saved_notebook_shows_its_report_and_player_when_reopened(
+def test_a_lab_recovers_from_a_slow_start_and_an_endless_loop(
     page: Page, lab: str
 ) -> None:
-    run_cell(page, f"{lab}/doc/tree/saved.ipynb")
-    player = page.locator(".jp-OutputArea-output .lp")
-    player.wait_for(timeout=TIMEOUT)
-    with page.expect_response(
-        lambda it: it.request.method == "PUT" and "contents/saved" in it.url
-    ):
-        page.keyboard.press("ControlOrMeta+s")
-    page.evaluate(SHUT_DOWN_KERNELS)
-    page.goto(f"{lab}/doc/tree/saved.ipynb?reset")
-    player.wait_for(timeout=TIMEOUT)
-    before = position(player)
-    player.get_by_role("button", name="Next event").click()
-    assert position(player) == before + 1
-    assert page.locator(".lesson-live .lesson-report").is_visible()
-    assert page.get_by_text("model not found").count() == 0
+    student = Student(page, f"{lab}/lab/tree/four.ipynb?reset")
+    page.evaluate(STALL)
+    student.command("notebook:run-cell")
+    page.get_by_text("run this cell again").wait_for()
+    visitor = student.run_lab()
+
+    execute = "sessionContext.session.kernel.requestExecute({{code: '{}'}}).done"
+    swap = "RaftServer.start_election, endless = endless, RaftServer.start_election"
+    visitor.pictured(": leader in term 1")
+    student.panel(execute.format(swap))
+    visitor.button("Crash leader").click()
+    visitor.sees("Interrupt Kernel")
+    save_screenshot(page, "busy-lab.png")
+    student.command("notebook:interrupt-kernel")
+    visitor.sees("Interrupted.")
+    student.panel(execute.format(swap))
+    visitor.press("Crash leader")
+    visitor.pictured(": leader in term 2")
+
+    # As the contents page advises.
+    page.locator(".jp-OutputArea-promptOverlay").click(button="right")
+    page.get_by_text("Create New View for Cell Output").click()
+    page.locator(".jp-LinkedOutputView .ll[data-state=live]").wait_for()
 
 
 def test_a_report_is_styled_and_includes_its_player(page: Page, lab: str) -> None:
     run_cell(page, f"{lab}/doc/tree/two.ipynb")
-    report = page.locator(".jp-OutputArea-output .lesson-live .lesson-report")
+    report = page.locator(".jp-OutputArea-output .lesson-report")
     report.wait_for(timeout=TIMEOUT)
     assert report.evaluate("it => getComputedStyle(it).borderRadius") == "10px"
     verdict = report.locator(".lesson-verdict")
@@ -243,11 +198,8 @@ def test_a_report_is_styled_and_includes_its_player(page: Page, lab: str) -> Non
     assert report.locator(".lesson-hint").is_visible()
     quiz = page.locator(".jp-OutputArea-output .lesson-quiz")
     assert quiz.locator("li").all_inner_texts() == ["A one", "B two"]
-    marker = "it => [getComputedStyle(it).display, getComputedStyle(it).listStyleType]"
-    assert quiz.locator("summary").evaluate(marker) == [
-        "list-item",
-        "disclosure-closed",
-    ], "Answer has no triangle"
+    arrow = "it => getComputedStyle(it, '::before').rotate"
+    assert quiz.locator("summary").evaluate(arrow) == "-45deg", "Answer has no arrow"
     player = page.locator(".jp-OutputArea-output .lp")
     player.get_by_role("button", name="Next event").click()
     assert report.bounding_box()["y"] < player.bounding_box()["y"]

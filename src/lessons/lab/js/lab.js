@@ -31,7 +31,7 @@ const AIMING_SPEED = 1 / 8;
  * `host` connects a lab to Python. It has `start(report)`, `request(request, options)`,
  * `restoreCode()`, and optionally `interrupt()`, `onChange(changes)`, `hasLinks`,
  * `startsByItself`, an `invitation` to show before Python starts, and a page's `overlay`,
- * `listings` and `introduction`.
+ * `listings` and `introduction`. A notebook has its own `minScale`, and a notice `whenBusy`.
  *
  * `present` is Python's latest display. `display` is the one on screen, which differs
  * while the reader looks at an earlier moment.
@@ -427,7 +427,8 @@ export class Lab {
   currentNotice() {
     if (this.progress) return [this.progress];
     const isStuck = this.requestedAt && performance.now() - this.requestedAt > 1000 * STUCK_AFTER;
-    if (isStuck) return ["Python is busy.", this.host.interrupt && "Stop it", this.host.interrupt];
+    if (isStuck)
+      return this.host.whenBusy ?? ["Python is busy.", this.host.interrupt && "Stop it", this.host.interrupt];
     if (this.hasUnseenEdit) return ["Your edit has not run yet.", "Start", () => this.wake()];
     if (!this.isLive && this.host.invitation) return [this.host.invitation, "Start", () => this.wake()];
     const earlier = ["An earlier moment.", "Back to now", () => this.timeline.goToEnd()];

@@ -9,6 +9,7 @@ import { labOf, mount } from "./page.js";
 
 globalThis.LessonLab = { render, mount, of: labOf };
 
-const mountAll = () => document.querySelectorAll(".lesson-lab").forEach(mount);
+// In a notebook, a stored lab has no Python behind it, and remains a still picture.
+const mountAll = () => document.querySelectorAll(".lesson-lab:not(.jp-OutputArea *)").forEach(mount);
 if (document.readyState === "loading") document.addEventListener("DOMContentLoaded", mountAll);
 else mountAll();

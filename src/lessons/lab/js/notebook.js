@@ -16,7 +16,7 @@ export function render({ model, el }) {
     new Promise((resolve) => {
       const id = freshId();
       const send = () => model.send({ id, request: body });
-      // A kernel discards its queue when a cell fails. Opening twice does no harm.
+      // A kernel discards its queue when a cell fails.
       const retry = body.open && setInterval(send, RETRY_INTERVAL);
       const finish = (reply) => {
         clearInterval(retry);
@@ -43,10 +43,10 @@ export function render({ model, el }) {
   };
   const host = {
     startsByItself: true,
-    // A lab in a reopened notebook has no kernel object behind it, and gets no reply.
-    start: async (report) => report("Waiting for the kernel. In a reopened notebook, run this cell again."),
+    minScale: { wide: 0.7 }, // a small laptop's pane would otherwise hide a quarter of the picture
+    start: async (report) => report("Waiting for the kernel. If it is idle, run this cell again."),
+    whenBusy: ["Python is busy. To stop it, use Interrupt Kernel.", "Stop waiting", abandon],
     restoreCode: () => request({ restore: true }).then(() => lab.send({ do: "release" })),
-    interrupt: abandon,
     request,
     onChange,
   };

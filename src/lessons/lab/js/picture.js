@@ -52,7 +52,8 @@ export class Picture {
     const fitting = Math.min(across, this.el.clientHeight / height);
     // A recording or an earlier frame may have been drawn for another width, and must not scroll sideways.
     const mayScroll = this.lab.isLive && this.lab.timeline.time === null && this.lab.isSettled;
-    const least = Math.min(MIN_SCALE[this.lab.layout], mayScroll ? 1 : across);
+    const { layout } = this.lab;
+    const least = Math.min(this.lab.host.minScale?.[layout] ?? MIN_SCALE[layout], mayScroll ? 1 : across);
     this.scale = clamp(fitting, least, MAX_SCALE);
     setAttribute(this.drawing.picture, "viewBox", box.join(" "));
     this.sheet.style.width = `${width * this.scale}px`;

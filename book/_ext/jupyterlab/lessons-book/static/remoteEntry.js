@@ -1,11 +1,17 @@
-/* Opens a notebook's links to the glossary at the right entry; by default, JupyterLab would open the Markdown source at
-   its first line. Loaded by `make lab` and by JupyterLite. JupyterLab takes this file as it is, without a build step. */
+/* Styles the book's outputs, follows its links, and saves still pictures in place of widgets. Loaded by `make lab` and
+   by JupyterLite. JupyterLab takes this file as it is, without a build step. */
 (() => {
   "use strict";
 
-  const BOOK_LINK = /\/book\/(glossary|bibliography)\.md[^#]*(?:#term-(.+))?$/;
+  const BOOK_LINK = /(?:\.\.|\/files)\/book\/([\w/]+)\.md[^#]*(#.+)?$/;
+  const PROJECT_LINK = /src\/lessons\/(projects\/\w+)\/README/;
+  const WIDGET = "application/vnd.jupyter.widget-view+json";
+  const OUTPUT = '.jp-RenderedHTML:has(> [class^="lesson-"])';
+  // JupyterLite has only the notebooks, but it is part of the site, which has the other pages and the style sheet.
+  const isLite = /\/lite\/\w+\/(index\.html)?$/.test(location.pathname);
   const words = (text) => text.toLowerCase().replace(/[^a-z0-9]+/g, " ");
 
+  /** By default, JupyterLab would open the glossary at its first line. */
   async function openGlossary(app, term) {
     await app.commands.execute("docmanager:open", {
       path: "book/glossary.md",
@@ -22,29 +28,65 @@
   }
 
   function follow(app, event) {
-    const [link, page, term] = BOOK_LINK.exec(event.target.closest?.(".jp-Notebook a")?.getAttribute("href")) ?? [];
-    const isLite = location.pathname.includes("/lite/");
+    const href = event.target.closest?.(".jp-Notebook a")?.getAttribute("href") ?? "";
+    const [link, page, anchor = ""] = BOOK_LINK.exec(href.replace(PROJECT_LINK, "book/$1")) ?? [];
     if (!link || (!isLite && page !== "glossary")) return;
     event.preventDefault();
     event.stopPropagation();
-    // JupyterLite has only the notebooks, but it is part of the site, which has these pages.
-    if (isLite) window.open(`../../book/${page}.html${term ? `#term-${term}` : ""}`);
-    else openGlossary(app, term);
+    if (isLite) window.open(`../../book/${page}.html${anchor}`);
+    else openGlossary(app, anchor.replace("#term-", ""));
   }
 
-  /** jupyterlab-myst removes the triangle from every folded part, including "Answer" in the output of a cell. */
-  function restoreTriangles() {
+  /** Give the book's HTML outputs the style that its widgets have. */
+  async function addStyle(app) {
+    const { baseUrl } = app.serviceManager.serverSettings;
+    const response = await fetch(`${isLite ? "../../_static" : `${baseUrl}files/src/lessons/viz/static`}/results.css`);
+    // jupyterlab-myst removes the triangle from every folded part.
+    const triangles = ".jp-RenderedHTML details > summary { list-style: revert; cursor: pointer; }";
     const sheet = new CSSStyleSheet();
-    sheet.replaceSync(".jp-OutputArea-output.jp-RenderedHTML details > summary { list-style: revert; cursor: pointer; }");
+    sheet.replaceSync(triangles + (response.ok ? await response.text() : "").replaceAll(".lesson-live", OUTPUT));
     document.adoptedStyleSheets.push(sheet);
   }
 
+  /** A widget ends with its kernel, but a reopened notebook would still prefer it to the HTML that is stored beside it. */
+  function dropWidgets(notebook) {
+    const bundles = notebook.cells.flatMap((cell) => cell.outputs ?? []).map((output) => output.data ?? {});
+    for (const bundle of bundles) if (bundle["text/html"]) delete bundle[WIDGET];
+    if (!bundles.some((bundle) => bundle[WIDGET])) delete notebook.metadata.widgets;
+  }
+
+  /** Keep a chapter's kernel details and execution counts as they are in the file, so that a diff shows only work. */
+  function keepBookkeeping(notebook, stored) {
+    const { kernelspec, language_info: language } = stored.metadata;
+    if (!language || language.version) return; // not one of the book's notebooks, which name no version
+    notebook.metadata.language_info = language;
+    if (notebook.metadata.kernelspec?.name === kernelspec?.name) notebook.metadata.kernelspec = kernelspec;
+    const counts = new Map(stored.cells.map((cell) => [cell.id, cell.execution_count]));
+    for (const cell of notebook.cells) {
+      for (const part of [cell, ...(cell.outputs ?? [])]) part.execution_count &&= counts.get(cell.id) ?? part.execution_count;
+    }
+  }
+
+  /** Tidy the saved copy of a notebook. This is not a hook of the server, because JupyterLite has none. */
+  function tidyOnSave(contents) {
+    const save = contents.save.bind(contents);
+    contents.save = async (path, model) => {
+      if (model?.type !== "notebook" || !model.content?.cells) return save(path, model);
+      const content = structuredClone(model.content);
+      dropWidgets(content);
+      const stored = await contents.get(path, { type: "notebook", content: true }).catch(() => null); // it may be new
+      if (stored?.content?.cells) keepBookkeeping(content, stored.content);
+      return save(path, { ...model, content });
+    };
+  }
+
   function activate(app) {
-    restoreTriangles();
+    tidyOnSave(app.serviceManager.contents);
+    addStyle(app);
     document.addEventListener("click", (event) => follow(app, event), { capture: true });
   }
 
-  const plugin = { id: "lessons-book:links", autoStart: true, activate };
+  const plugin = { id: "lessons-book:notebooks", autoStart: true, activate };
   (globalThis._JUPYTERLAB ??= {})["lessons-book"] = {
     init: () => {},
     get: async () => () => ({ __esModule: true, default: plugin }),

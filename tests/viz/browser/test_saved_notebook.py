@@ -1,0 +1,90 @@
+"""A student works through a whole chapter in JupyterLab, and comes back to it."""
+
+from __future__ import annotations
+
+from pathlib import Path
+from typing import TYPE_CHECKING
+
+import pytest
+from nbconvert import HTMLExporter
+from playwright.sync_api import expect
+
+from make import LAB_OPTIONS
+from tests.browser import save_screenshot
+from tests.source import ROOT
+from tests.viz.browser.student import Student, jupyterlab
+from tools.notebooks.files import read, source_of
+
+if TYPE_CHECKING:
+    from playwright.sync_api import Page
+
+pytest.importorskip("jupyterlab")
+
+RAFT = "notebooks/agreement/raft.ipynb"
+EDIT = "return not theirs < ours"
+PICTURES = "all => all.filter(it => it.naturalWidth).length"
+BLANK = """all => all
+    .filter(it => !it.innerText.trim() && !it.querySelector("img, svg"))
+    .map(it => it.outerHTML.slice(0, 200))"""
+
+
+def work_and_come_back(student: Student) -> None:
+    """Check that the student's code, and the text of all exercises, survive."""
+    student.command("notebook:run-all-cells")
+    student.solve("raft/electable")
+    student.edit("return theirs >= ours", EDIT)
+    # A wrong answer, whose report comes with a player.
+    student.edit("-> list[str] | None: ...", "-> list[str] | None: return []")
+    exercises = student.exercises()
+    assert len(exercises) >= 15
+    student.come_back_twice()
+    assert student.exercises() == exercises
+    expect(student.cell(EDIT)).to_contain_text(EDIT)
+    expect(student.cell("def by_counting")).to_contain_text("raft/electable: all")
+    report = student.cell("None: return []").locator(".lesson-report")
+    expect(report).to_contain_text("edited listing RaftServer.is_up_to_date")
+
+
+def test_with_make_lab_everything_survives_and_only_the_work_differs(
+    page: Page, tmp_path: Path
+) -> None:
+    with jupyterlab(tmp_path, LAB_OPTIONS) as address:
+        student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
+        pictures = student.outputs("img").count()
+        work_and_come_back(student)
+        save_screenshot(page, "reopened-notebook.png")
+        assert student.missing_outputs() == []
+        assert student.outputs("img").evaluate_all(PICTURES) == pictures + 1
+        visitor = student.run_lab()
+        visitor.press("Challenge 1")
+        expect(visitor.lab).to_be_in_viewport(ratio=0.995)
+        picture = visitor.lab.locator(".ll-sheet")
+        expect(picture).to_be_in_viewport(ratio=0.995)
+        save_screenshot(page, "revived-lab.png")
+        link = student.cell("raft/README.md").locator("a[href*='raft/README']")
+        link.click()
+        page.get_by_text("In this project you build a Raft server").wait_for()
+
+    book, saved = read(ROOT / RAFT), read(tmp_path / RAFT)
+    assert saved["metadata"] == book["metadata"]
+    changed = [source_of(cell) for cell in saved["cells"] if cell not in book["cells"]]
+    assert len(changed) == 3, changed
+    assert (tmp_path / RAFT).stat().st_size < 1.2 * (ROOT / RAFT).stat().st_size
+
+    exported, _ = HTMLExporter().from_filename(str(tmp_path / RAFT))
+    page.goto("about:blank")
+    page.set_content(exported)
+    outputs = page.locator(".jp-OutputArea-output")
+    assert outputs.count() == sum(len(c.get("outputs", ())) for c in saved["cells"])
+    assert outputs.evaluate_all(BLANK) == []
+
+
+def test_in_plain_jupyterlab_the_answers_tasks_and_results_survive(
+    page: Page, tmp_path: Path
+) -> None:
+    with jupyterlab(tmp_path, ()) as address:
+        student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
+        work_and_come_back(student)
+        save_screenshot(page, "reopened-in-plain-jupyterlab.png")
+        assert student.missing_outputs(), "book/install.md says that players are lost"
+        student.run_lab()
