@@ -3,17 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Mapping
-from contextlib import AbstractContextManager, nullcontext
+from contextlib import nullcontext
+from types import ModuleType
 from typing import Any
 
 from lessons.classroom.editing import original_code
 from lessons.lab.designs import chapter_of
+from lessons.lab.edits import Printed, edited_listing, explain
 from lessons.lab.fields import FreeText, InvalidLabRequest, Number
 from lessons.lab.lab import BaseLab
 from lessons.lab.registry import find
 from lessons.lab.run import Progress
 from lessons.lab.session import Session
-from lessons.lab.source import describe_error
 from lessons.lab.stage import LAPTOP
 from lessons.lab.state import require_valid
 
@@ -22,6 +23,12 @@ Reply = dict[str, Any]
 
 MAX_SESSIONS = 16
 MAX_TICK = 1.0  # Real seconds.
+#: These commands work even if the run cannot be replayed on the reader's edit, because
+#: they replace the run or do not use it.
+NEED_NO_REPLAY = (
+    *("again", "challenge", "compare", "design", "load", "setting", "show", "undo"),
+    *("option", "resize", "show_stop", "speed"),
+)
 
 
 class LabApi:
@@ -40,63 +47,76 @@ class LabApi:
 
     def answer(self, request: Request, progress: Progress | None = None) -> Reply:
         """Handle a request; see :func:`handle_request`."""
-        session = None
         try:
             seconds = Number(0, MAX_TICK).read("seconds", request.get("seconds", 0))
             commands = request.get("commands", [])
             require_valid(isinstance(commands, list), "commands must be a list")
-            session = self._session(request)
-            if session is None:
-                return {"lost": True}
-            session.progress = progress
-            with self._selected_code(session, commands):
-                self._advance(session, commands, seconds)
-                return session.changes()
+            identity = FreeText().read("session", request.get("session", ""))
+            width = Number(0).read("width", request.get("width", LAPTOP))
         except InvalidLabRequest as error:
             return {"refused": str(error)}
+        session = None if "open" in request else self.sessions.get(identity)
+        if not session and "open" not in request:
+            return {"lost": True}
+        name = session.lab.name if session else request["open"]
+        chapter = chapter_of(str(name))
+        edit = edited_listing(chapter)
+        set_aside = edit if _wants_original(session, commands, edit) else None
+        printed = session.printed if session else Printed()
+        code = original_code(chapter) if set_aside else nullcontext()
+        try:
+            with code, printed.capture() if edit else nullcontext():
+                session = session or Session(self._labs(name), width, printed)
+                self._keep(identity, session)
+                session.set_aside = set_aside
+                session.progress = progress
+                session.lab = self._labs(name)
+                _advance(session, commands, seconds)
+                if "open" in request:
+                    session.compare_edit()
+                return session.changes()
         except Exception as error:  # The reader's own code can raise anything.
-            if session is None:
-                return {"error": describe_error(error)}
-            return session.changes(error)
+            if isinstance(error, InvalidLabRequest) and not edit:
+                return {"refused": str(error)}
+            if session:
+                return session.changes(error)
+            output = {"printed": printed.lines()}
+            return {"error": explain(error, chapter), "edit": output}
 
-    def _session(self, request: Request) -> Session | None:
-        identity = FreeText().read("session", request.get("session", ""))
-        if "open" in request:
-            width = Number(0).read("width", request.get("width", LAPTOP))
-            self.sessions[identity] = Session(self._labs(request["open"]), width)
-        if identity not in self.sessions:
-            return None
-        session = self.sessions[identity] = self.sessions.pop(identity)
+    def _keep(self, identity: str, session: Session) -> None:
+        self.sessions.pop(identity, None)
+        self.sessions[identity] = session
         if len(self.sessions) > MAX_SESSIONS:
             del self.sessions[next(iter(self.sessions))]
-        return session
 
-    def _selected_code(
-        self, session: Session, commands: list[Any]
-    ) -> AbstractContextManager[None]:
-        """Run the reader's latest edit, unless they have selected the book's code."""
-        latest = self._labs(session.lab.name)
-        for command in commands:
-            if isinstance(command, Mapping) and command.get("do") == "design":
-                session.set_aside = None if command.get("edit") else latest
-        if session.set_aside is latest:
-            return original_code(chapter_of(latest))
-        session.set_aside = None
-        return nullcontext()
 
-    def _advance(self, session: Session, commands: list[Any], seconds: float) -> None:
+def _wants_original(
+    session: Session | None, commands: list[Any], edit: ModuleType | None
+) -> bool:
+    """Return whether the reader has selected the book's code since this edit."""
+    for command in reversed(commands):
+        if _name_of(command) in ("design", "compare"):
+            return not command.get("edit")
+    return session is not None and session.set_aside is edit
+
+
+def _name_of(command: object) -> object:
+    return command.get("do") if isinstance(command, Mapping) else None
+
+
+def _advance(session: Session, commands: list[Any], seconds: float) -> None:
+    for command in commands:
+        if _name_of(command) not in NEED_NO_REPLAY:
+            session.follow_code()
         try:
-            lab = self._labs(session.lab.name)
-            if lab is not session.lab:  # The reader has edited a listing.
-                session.use_code_of(lab)
-            for command in commands:
-                try:
-                    session.perform(command)
-                except InvalidLabRequest as error:
-                    session.refuse(error)
-            session.tick(seconds)
+            session.perform(command)
         except InvalidLabRequest as error:
             session.refuse(error)
+    session.follow_code()
+    try:
+        session.tick(seconds)
+    except InvalidLabRequest as error:
+        session.refuse(error)
 
 
 _API = LabApi()

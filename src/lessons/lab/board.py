@@ -15,6 +15,7 @@ from lessons.lab.challenge import Challenge
 from lessons.lab.client_forms import checked, fields_of, operations_of
 from lessons.lab.commands import ask, do
 from lessons.lab.controls import Button, Slider
+from lessons.lab.edits import Printed
 from lessons.lab.lab import BaseLab
 from lessons.lab.run import Progress, Run
 from lessons.lab.source import functions_called, listing_of
@@ -152,6 +153,7 @@ class BoardLab(BaseLab):
 class BoardRun(Run):
     """A board and the steps that led to it."""
 
+    lab: BoardLab
     view: Board
 
     def __init__(
@@ -235,7 +237,8 @@ class BoardRun(Run):
     def code(self, selected: object) -> dict[str, Any]:
         """Describe the functions that the latest step ran, and list one of them."""
         if self.now not in self._called:
-            self._called = {self.now: self._functions_of_last_step()}
+            with Printed().capture():  # The step has already printed its output.
+                self._called = {self.now: self._functions_of_last_step()}
         called = self._called[self.now]
         if not called:
             return super().code(selected)

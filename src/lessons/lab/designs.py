@@ -36,9 +36,9 @@ def has(parameters: Parameters, wanted: Parameters) -> bool:
     return all(parameters.get(name) == value for name, value in wanted.items())
 
 
-def chapter_of(lab: BaseLab) -> str:
-    """Return the chapter whose listing a lab runs."""
-    return "/".join(lab.name.split("/")[:2])
+def chapter_of(name: str) -> str:
+    """Return the chapter whose listing the lab of this name runs."""
+    return "/".join(name.split("/")[:2])
 
 
 def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
@@ -56,7 +56,7 @@ def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
     )
     if current not in options:  # Several choices differ from their defaults.
         options.append(current)
-    if is_edited(chapter_of(lab)):
+    if is_edited(chapter_of(lab.name)):
         correct = [each for each in options if each.label == CORRECT_LABEL]
         edited = {each.label: _edited(each) for each in [*correct, current]}
         options[:0] = edited.values()

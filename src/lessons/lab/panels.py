@@ -1,4 +1,4 @@
-"""The content of a lab's menus, of *More* and of *Code*."""
+"""The content of a lab's menus and advice, of *More* and of *Code*."""
 
 from __future__ import annotations
 
@@ -6,11 +6,14 @@ from collections.abc import Mapping
 from typing import Any
 
 from lessons.lab.available_faults import AvailableAction
-from lessons.lab.describe import sentence
+from lessons.lab.describe import program, sentence
+from lessons.lab.designs import has
+from lessons.lab.permalink import to_link
 from lessons.lab.run import Run
 from lessons.lab.simulation_run import SimulationRun
 from lessons.lab.source import listing
 from lessons.node import render
+from lessons.node.compact_json import compact
 
 MAX_LISTED = 60  # The number of actions and of events that the inspector shows.
 MAX_LINE = 300  # Characters.
@@ -67,6 +70,47 @@ def more(run: Run) -> dict[str, Any]:
             for event in run.events[-MAX_LISTED:]
         ],
     }
+
+
+def exported(run: Run, form: object) -> dict[str, Any]:
+    """Return a run as a "link", a "program", or else the text of a file."""
+    match form:
+        case "link":
+            text = to_link(run.state)
+        case "program":
+            text = program(run.lab, run.state)
+        case _:
+            text = compact(run.state.to_json())
+    return {"as": form, "text": text}
+
+
+def advice(run: Run, was_solved: bool) -> str:
+    """Return the advice for a near miss, unless events have overtaken it."""
+    if not run.counts:
+        return "The challenge is not about this naive design. Switch back."
+    if not run.challenge or run.solved or was_solved:
+        return ""
+    remedy = run.challenge.correct
+    given = {**run.lab.defaults, **run.challenge.parameters}
+    if has(run.parameters, remedy) and not has(given, remedy):
+        return "This is the remedy. Switch back to solve the challenge."
+    is_broken = isinstance(run, SimulationRun) and run.moment.violation
+    if is_broken and not remedy:  # The advice assumes correct code.
+        return ""
+    return run.challenge.advice(run.view)
+
+
+def timing_and_code(run: Run, options: Mapping[str, Any]) -> dict[str, Any]:
+    """Describe how time passes, and *Code* if the reader has opened it."""
+    parts: dict[str, Any] = {"rate": 0, "ended": False, "code": None}
+    if isinstance(run, SimulationRun):
+        parts.update(rate=round(run.rate, 6), ended=bool(run.ending))
+        parts["atViolation"] = run.at_violation
+        if options.get("code"):
+            parts["code"] = code(run, options.get("event"))
+    elif options.get("code"):
+        parts["code"] = run.code(options.get("event"))
+    return parts
 
 
 def code(run: SimulationRun, selected: object) -> dict[str, Any]:

@@ -25,6 +25,7 @@ class Run(ABC):
     """A run that only moves forwards. Its ``state`` replays it exactly.
 
     Attributes:
+        lab: The lab, with the version of the code that this run uses.
         view: The ``Board`` or ``SimulationView``, which challenges inspect.
         parameters: All parameters of the lab, as JSON data.
         line: The narration.
@@ -40,6 +41,7 @@ class Run(ABC):
         is_stale: Whether the picture must be drawn again.
     """
 
+    lab: BaseLab
     view: Any
 
     def __init__(

@@ -5,22 +5,20 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Callable, Mapping
 from dataclasses import replace
+from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
-from lessons.lab import designs, panels
+from lessons.lab import designs, edits, panels
 from lessons.lab.challenge import Challenge, Step
 from lessons.lab.commands import Command
-from lessons.lab.describe import program
 from lessons.lab.fields import FreeText, IntegerField, InvalidLabRequest, Number
-from lessons.lab.permalink import from_link, to_link
+from lessons.lab.permalink import from_link
 from lessons.lab.run import Progress, Run
 from lessons.lab.screen import Screen, difference
 from lessons.lab.simulation_run import SimulationRun
-from lessons.lab.source import describe_error
 from lessons.lab.stage import LAPTOP, Importance, Narration
 from lessons.lab.state import LabState, check_seed, from_text, require_valid
 from lessons.lab.timeline import Timeline
-from lessons.node.compact_json import compact
 
 if TYPE_CHECKING:
     from lessons.lab.lab import BaseLab
@@ -36,22 +34,26 @@ class Session:
     Args:
         lab: The lab.
         width: The width of the front end, in pixels.
+        printed: Holds what the reader's edit has printed during the current run.
 
     Attributes:
         run: The current run.
         number: The number of the current challenge, or 0 in free play.
-        set_aside: The lab with the reader's edits, if they have switched from it to
-            the book's code.
+        set_aside: The edited listing, if the reader has switched to the book's code.
         progress: Called with a fraction from 0 to 1 during a long replay.
     """
 
     run: Run
 
-    def __init__(self, lab: BaseLab, width: float = LAPTOP) -> None:
+    def __init__(
+        self, lab: BaseLab, width: float = LAPTOP, printed: edits.Printed | None = None
+    ) -> None:
+        self.printed = printed or edits.Printed()
+        self._chapter = designs.chapter_of(lab.name)
         self.lab = lab
         self.stage = lab.stage(width)
         self.progress: Progress | None = None
-        self.set_aside: BaseLab | None = None
+        self.set_aside: ModuleType | None = None
         self._timeline = Timeline()
         self._tabs: dict[str, LabState] = {}  # Runs that a restart has put aside.
         self._speed = 1.0
@@ -65,18 +67,31 @@ class Session:
         return self.lab.challenges[self.number - 1] if self.number else None
 
     @property
+    def runs_edit(self) -> bool:
+        """Whether the lab runs the reader's version of the listing."""
+        return not self.set_aside and bool(edits.edited_listing(self._chapter))
+
+    @property
     def mode(self) -> str:
-        """Either "reader", "shown" after *Show me*, or "compared" with the remedy."""
+        """Either "reader", "shown" by *Show me*, or a remedy "compared" or "edited"."""
         remedy = self.challenge.correct if self.challenge else {}
         if remedy and self._was_solved and designs.has(self.run.parameters, remedy):
-            return "compared"
+            return "edited" if self.runs_edit else "compared"
         return "shown" if self._was_shown else "reader"
 
     def choose(self, number: int) -> None:
         """Start a challenge, or free play if ``number`` is 0."""
         IntegerField(0, len(self.lab.challenges)).read("number", number)
         challenge = self.lab.challenges[number - 1] if number else None
-        self._begin(self.lab.start_of(challenge), number)
+        start = self.lab.start_of(challenge)
+        try:
+            self._begin(start, number)
+        except InvalidLabRequest:
+            if not self.runs_edit:
+                raise
+            self._begin(replace(start, actions=()), number)
+            self._say("The prepared actions do not fit your edit, so they are gone.")
+            return
         if challenge:
             self._say(YOUR_TURN)
         elif isinstance(self.run, SimulationRun):
@@ -85,7 +100,7 @@ class Session:
 
     def _begin(self, state: LabState, number: int) -> None:
         challenge = self.lab.challenges[number - 1] if number else None
-        self._use(self.lab.open(state, challenge, self.progress))
+        self._open(state, challenge)
         self.number = number
         self._timeline.renew()
         self._was_shown = False
@@ -93,8 +108,10 @@ class Session:
         self._steps: deque[Step] = deque()
         self._past: deque[LabState] = deque(maxlen=MAX_UNDO)
 
-    def _use(self, run: Run) -> None:
-        self.run = run
+    def _open(self, state: LabState, challenge: Challenge | None) -> None:
+        self.printed.text = ""
+        self.run = run = self.lab.open(state, challenge, self.progress)
+        self._unchanged = ""  # The part of the run to which an edit made no difference.
         run.speed = self._speed
         run.waiting = isinstance(run, SimulationRun)
         self._screen = Screen(run, self.stage)
@@ -102,9 +119,9 @@ class Session:
 
     def _replay(self, state: LabState, sentence: str, same_past: bool = False) -> None:
         """Replace the run, and keep the timeline only if it has the same past."""
-        run = self.lab.open(state, self.challenge, self.progress)
-        self._was_solved |= self.run.solved
-        self._use(run)
+        was_solved = self.run.solved
+        self._open(state, self.challenge)
+        self._was_solved |= was_solved
         if not same_past:
             self._timeline.renew()
         self._say(sentence)
@@ -119,22 +136,24 @@ class Session:
         if not (isinstance(self.run, SimulationRun) and self.run.ending):
             self.run.line.show(Narration(text, "muted", Importance.MINOR))
 
-    def use_code_of(self, lab: BaseLab) -> None:
-        """Replay the run on a lab that was imported again after an edit."""
+    def follow_code(self) -> None:
+        """Replay the run, if an edit has replaced ``lab`` since it began."""
+        if self.run.lab is self.lab:
+            return
         was_waiting = self._waits_for_reader()
-        state = self._timeline.whole(self.run)
-        previous = self.lab
-        self.lab = lab
-        try:
-            self._replay(
-                state, "Replayed the same actions on this version of the code."
-            )
+        if self._replay_with(self._timeline.whole(self.run), "Changed the code"):
             self._tell_outcome("Replayed.")
-        except Exception:
-            self.lab = previous
-            raise
+            self.compare_edit()
+        else:
+            self._past.clear()
         self._steps.clear()
         self.run.waiting = was_waiting
+
+    def compare_edit(self) -> None:
+        """Tell the reader if the book's code gives the same run as their edit."""
+        if self.runs_edit and edits.makes_no_difference(self.run):
+            is_timed = isinstance(self.run, SimulationRun)
+            self._unchanged = f"up to {self.run.now:.2f} s" if is_timed else "so far"
 
     def _waits_for_reader(self) -> bool:
         """Return whether time would stand still on other code too."""
@@ -170,6 +189,7 @@ class Session:
         if gesture is None or gesture != self._gesture:
             self._past.append(before)
         self._gesture = gesture
+        self._unchanged = ""
         self._timeline.branch(before)
 
     def _release(self, data: Data) -> None:
@@ -293,7 +313,8 @@ class Session:
         self._replay(whole.until_at(time), sentence, same_past=True)
 
     def _film(self, data: Data) -> None:
-        self._answers["film"] = self._timeline.film(self.lab, self.run, self.stage)
+        with edits.Printed().capture():  # The past has already printed its output.
+            self._answers["film"] = self._timeline.film(self.lab, self.run, self.stage)
 
     def _load(self, data: Data) -> None:
         if "link" in data:
@@ -308,15 +329,7 @@ class Session:
         self._say("This is the saved run. Continue it, or drag the timeline back.")
 
     def _export(self, data: Data) -> None:
-        state = self.run.state
-        match data.get("as"):
-            case "link":
-                text = to_link(state)
-            case "program":
-                text = program(self.lab, state)
-            case _:
-                text = compact(state.to_json())
-        self._answers["exported"] = {"as": data.get("as"), "text": text}
+        self._answers["exported"] = panels.exported(self.run, data.get("as"))
 
     def _more(self, data: Data) -> None:
         self._answers["more"] = panels.more(self.run)
@@ -390,7 +403,7 @@ class Session:
         # Skip to the last action, and let the reader watch its consequences.
         until = state.actions[-1].at if state.actions else state.until
         state = replace(state, parameters=parameters, until=until)
-        self._use(self.lab.open(state, self.challenge, self.progress))
+        self._open(state, self.challenge)
         self._timeline.renew()
         self.run.waiting = False
         self._was_solved = True
@@ -402,51 +415,32 @@ class Session:
         """Return everything that the front end shows, as JSON data."""
         run = self.run
         moment = self._screen.moment()
-        options = self.stage.options
-        timing: dict[str, Any] = {"rate": 0, "ended": False, "code": None}
-        if isinstance(run, SimulationRun):
-            timing.update(rate=round(run.rate, 6), ended=bool(run.ending))
-            timing["atViolation"] = run.at_violation
-            if options.get("code"):
-                timing["code"] = panels.code(run, options.get("event"))
-        elif options.get("code"):
-            timing["code"] = run.code(options.get("event"))
         return {
             **moment,
-            **timing,
+            **panels.timing_and_code(run, self.stage.options),
             "waiting": run.waiting,
             "timeline": self._timeline.to_json(run, self.stage),
-            "designs": self._designs(),
+            **self._version(run.error),
             "settings": {"seed": run.seed, **run.parameters},
             "challenge": self.number,
-            "solved": run.solved and self.mode != "compared",
+            "solved": run.solved and self.mode in ("reader", "shown"),
             "movedOn": run.solved_earlier is not None,
-            "advice": self._advice(),
+            "advice": "" if self.runs_edit else panels.advice(run, self._was_solved),
             "mode": self.mode,
             "showing": bool(self._steps),
             "step": self.next_step(),
             "undo": bool(self._past),
-            "error": describe_error(run.error) if run.error else None,
         }
 
-    def _advice(self) -> str:
-        """Return the advice for a near miss, unless events have overtaken it."""
-        run = self.run
-        if not run.counts:
-            return "The challenge is not about this naive design. Switch back."
-        if not run.challenge or run.solved or self._was_solved:
-            return ""
-        remedy = run.challenge.correct
-        given = {**self.lab.defaults, **run.challenge.parameters}
-        if designs.has(run.parameters, remedy) and not designs.has(given, remedy):
-            return "This is the remedy. Switch back to solve the challenge."
-        is_broken = isinstance(run, SimulationRun) and run.moment.violation
-        if is_broken and not remedy:  # The advice assumes correct code.
-            return ""
-        return run.challenge.advice(run.view)
-
-    def _designs(self) -> dict[str, Any]:
-        return designs.selector(self.lab, self.run, self.set_aside is None)
+    def _version(self, error: Exception | None) -> dict[str, Any]:
+        """Describe which code runs, and what it has printed or raised."""
+        unchanged = "" if error else self._unchanged
+        edit = {"printed": self.printed.lines(), "unchanged": unchanged}
+        return {
+            "designs": designs.selector(self.lab, self.run, self.runs_edit),
+            "edit": edit if self.runs_edit else None,
+            "error": edits.explain(error, self._chapter) if error else None,
+        }
 
     def changes(self, error: Exception | None = None) -> dict[str, Any]:
         """Return what has changed since the last call, and any answers to commands.
@@ -454,8 +448,7 @@ class Session:
         After an unexpected ``error``, the last picture stays and the error is shown.
         """
         if error:
-            display = {**self._displayed, "error": describe_error(error), "rate": 0}
-            display["designs"] = self._designs()
+            display = {**self._displayed, **self._version(error), "rate": 0}
         else:
             display = self.display()
         changes = {**difference(self._displayed, display), **self._answers}

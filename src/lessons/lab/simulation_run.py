@@ -60,6 +60,7 @@ class SimulationRun(Run):
         InvalidLabRequest: The state cannot be run.
     """
 
+    lab: Lab
     view: SimulationView
 
     def __init__(

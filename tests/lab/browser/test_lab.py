@@ -119,7 +119,9 @@ def test_a_link_and_a_file_open_the_same_run(visit: Visit, tmp_path: Path) -> No
     with reader.page.expect_download() as download:
         reader.press("Save")
     download.value.save_as(tmp_path / "run.json")
-    visit(anchor=link[link.index("#") :]).pictured("b is down")
+    guest = visit(anchor=link[link.index("#") :])
+    guest.pictured("b is down")
+    guest.press("Close")
     other = visit()
     other.press("More")
     other.lab.locator("[type=file]").set_input_files(tmp_path / "run.json")
@@ -133,6 +135,15 @@ def test_a_link_is_never_markup_and_a_damaged_one_is_reported(visit: Visit) -> N
     reader.press("More")
     assert reader.lab.locator("img").count() == 0
     visit(SHELF, anchor=f"#lab={link[:-9]}").sees("cut off")
+
+
+def test_a_setting_is_offered_only_for_the_design_that_uses_it(visit: Visit) -> None:
+    reader = visit(find("agreement/raft"))
+    for design, count in (("Correct", 0), ("Full package", 1)):
+        reader.lab.get_by_label("Design", exact=True).select_option(design)
+        reader.settle()
+        reader.press("More")
+        assert reader.lab.get_by_label("pre vote").count() == count
 
 
 def test_the_invariants_are_listed(visit: Visit) -> None:

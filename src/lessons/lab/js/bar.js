@@ -35,10 +35,11 @@ export class Bar {
     this.el = html("div", { class: "ll-bar" }, this.buttons.el, this.sliders.el, tools);
   }
 
-  update({ story, bar, invariants, undo }) {
-    if (story.tone !== this.tone) {
-      this.tone = story.tone;
-      this.story.firstChild.replaceWith(mark(story.tone));
+  update({ story, bar, invariants, undo, edit }) {
+    const tone = edit && story.tone === "ok" ? "new" : story.tone; // a prepared sentence cannot approve an edit
+    if (tone !== this.tone) {
+      this.tone = tone;
+      this.story.firstChild.replaceWith(mark(tone));
     }
     // Routine sentences would keep a screen reader talking for ever.
     const isRoutine = story.tone === "muted" && this.lab.display.rate > 0;
@@ -52,7 +53,7 @@ export class Bar {
     setText(this.expand, this.lab.host.overlay?.isOpen ? "Close" : "Expand");
     setAttribute(this.undo, "aria-disabled", !undo);
     setAttribute(this.more, "aria-expanded", this.lab.more.isOpen);
-    this.updateBadge(invariants);
+    this.updateBadge(this.lab.error.el.hidden && !this.lab.hasUnseenEdit ? invariants : []);
   }
 
   updateBadge(invariants) {

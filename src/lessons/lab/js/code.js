@@ -24,7 +24,9 @@ export class CodePanel {
     this.warning = html("p", { class: "ll-set-aside is-pending", role: "status", hidden: true }, SET_ASIDE, useEdit);
     const head = html("div", { class: "ll-row" }, this.names, this.events);
     const region = { class: "ll-code", role: "group", "aria-label": "Code", hidden: true };
-    this.el = html("div", region, head, this.warning, this.excerpt, this.editors);
+    this.output = html("pre", { tabindex: 0 });
+    this.printed = html("div", { class: "ll-printed", hidden: true }, html("b", {}, "Latest output"), this.output);
+    this.el = html("div", region, head, this.warning, this.excerpt, this.editors, this.printed);
   }
 
   get isOpen() {
@@ -44,6 +46,7 @@ export class CodePanel {
     this.follows = !cell && (this.follows || !this.listings);
     this.lab.send({ do: "option", name: "code", value: true });
     this.lab.arrange();
+    this.output.scrollTop = this.output.scrollHeight;
     this.listEvents();
     if (!this.listings) return;
     await this.listings.lend(this.editors);
@@ -102,6 +105,12 @@ export class CodePanel {
     setAttribute(this.warning, "hidden", isSetAside ? null : "");
   }
 
+  showPrinted(edit) {
+    this.printed.hidden = !edit?.printed.length;
+    setText(this.output, edit?.printed.join("\n") ?? "");
+    this.output.scrollTop = this.output.scrollHeight;
+  }
+
   update({ code }) {
     if (!code || !this.isOpen) return;
     this.listEvents(code.events);
@@ -130,17 +139,18 @@ export class ErrorPanel {
   update(error) {
     this.el.hidden = !error;
     if (!error) return;
-    const { host, code, display } = this.lab;
+    const { host, code, isEdited } = this.lab;
     const place = host.overlay && host.listings?.findIn(error.function, error.line);
-    const isEdited = this.lab.hasUnseenEdit || display.designs.options.some(({ edit }) => edit);
     this.el.replaceChildren(
-      html("p", { class: "ll-title" }, error.text),
+      html("p", { class: "ll-title" }, error.advice ?? error.text),
+      error.advice ? html("p", {}, error.text) : "",
       html("p", {}, place ? `In ${error.function}, on line ${place.line} of its listing` : error.where),
       html("pre", {}, error.line),
       html(
         "div",
         { class: "ll-row" },
         Boolean(place) && button("Go to the line", () => code.open().then(() => code.goTo(place))),
+        (isEdited || !this.lab.isLive) && button("Use the book’s code", () => this.lab.setEditAside()),
         (isEdited || !this.lab.isLive) && button("Restore the original code", () => host.restoreCode()),
         button("Start again", () => this.lab.act({ do: "again" })),
       ),

@@ -1,12 +1,17 @@
 /** The label that says which code the lab runs, and that switches to other code (see lessons.lab.designs). */
 
-import { html, same, setAttribute } from "./dom.js";
+import { html, same, setAttribute, setText } from "./dom.js";
+
+const CAVEAT = "The explanations describe the book’s code, not your edit.";
+const unchanged = (extent) =>
+  `Your edit made no difference to this run ${extent}: it may need other actions, or the lab may override it.`;
 
 export class DesignSelector {
   constructor(lab) {
     this.lab = lab;
     this.select = html("select", { "aria-label": "Design", onchange: () => this.choose() });
     this.el = html("label", {}, html("span", {}, "Design"), this.select);
+    this.note = html("p", { class: "ll-edit is-new", role: "status" });
   }
 
   choose() {
@@ -14,7 +19,10 @@ export class DesignSelector {
     this.lab.act({ do: "design", parameters, edit });
   }
 
-  update({ designs: { options, selected } }) {
+  update({ designs: { options, selected }, edit }) {
+    const output = edit?.printed.length && !this.lab.code.isOpen ? " Code shows what you printed." : "";
+    const note = edit?.unchanged ? `${unchanged(edit.unchanged)} ${CAVEAT}` : CAVEAT;
+    setText(this.note, edit ? note + output : "");
     if (this.lab.hasUnseenEdit) {
       options = [...options, { label: "Your edit", parameters: {}, edit: true, tone: "new" }];
       selected = options.length - 1;

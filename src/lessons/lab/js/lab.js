@@ -9,7 +9,7 @@ import { Strip } from "./challenges.js";
 import { CodePanel, ErrorPanel } from "./code.js";
 import { Demo } from "./demo.js";
 import { DesignSelector } from "./design.js";
-import { button, freshId, html, prefersCalm, setAttribute, setText } from "./dom.js";
+import { button, freshId, html, prefersCalm, setAttribute, setText, sleep } from "./dom.js";
 import { Popup } from "./menu.js";
 import { More } from "./more.js";
 import { Picture } from "./picture.js";
@@ -81,6 +81,7 @@ export class Lab {
       },
       !this.doc.small && this.strip.el,
       this.stage,
+      this.design.note,
       html("div", { class: "ll-run" }, this.design.el, this.timeline.el, this.notice),
       this.bar.story,
       this.bar.el,
@@ -107,6 +108,7 @@ export class Lab {
       new IntersectionObserver(onApproach, { rootMargin: "1500px" }),
     ];
     for (const observer of this.observers) observer.observe(this.root);
+    this.observers[0].observe(this.stage); // the note about an edit takes some of its height
   }
 
   /** Escape closes the innermost panel, and only then the overlay. In an editor, it frees the Tab key. */
@@ -127,6 +129,7 @@ export class Lab {
   arrange() {
     this.root.classList.toggle("has-code", this.code.isOpen);
     this.root.classList.toggle("has-more", this.more.isOpen);
+    (this.code.isOpen ? this.code.warning : this.stage).after(this.design.note); // the picture needs its height
     this.resize();
     this.refresh();
   }
@@ -241,6 +244,16 @@ export class Lab {
     return !this.isLive && Boolean(this.host.listings?.isEdited);
   }
 
+  /** Whether the reader has edited a listing, even if the lab does not run that edit. */
+  get isEdited() {
+    return Boolean(this.host.listings?.isEdited) || this.display.designs.options.some(({ edit }) => edit);
+  }
+
+  /** Run the book's code. The listings keep the reader's text. */
+  setEditAside() {
+    this.act({ do: "design", parameters: {}, edit: false });
+  }
+
   get isOutOfDate() {
     const isRecorded = ({ do: name, number }) =>
       name === "challenge" && !this.isLive && number === this.display.challenge;
@@ -256,16 +269,15 @@ export class Lab {
     try {
       await this.host.start((text) => this.report(text));
       // Otherwise free play would appear for a moment, under the challenge's goal.
-      const commands = this.queue.filter((command) => command.do === "challenge");
-      const reply = await this.host.request({
-        session: this.session,
-        open: this.doc.name,
-        width: this.width,
-        commands,
-      });
+      // The design decides whether the lab opens with an edit, which may never return.
+      const commands = this.queue.filter((command) => ["challenge", "design"].includes(command.do));
+      const request = { session: this.session, open: this.doc.name, width: this.width, commands };
+      this.requestedAt = performance.now();
+      const reply = await this.host.request(request).finally(() => (this.requestedAt = 0));
       if (reply.refused) throw new Error(reply.refused);
       this.report("");
       this.isStarted = this.isLive = Boolean(reply.box);
+      this.code.showPrinted(reply.edit);
       if (!this.isLive) return this.error.update(reply.error);
       this.elapsed = 0;
       this.queue = this.queue.filter((command) => !commands.includes(command));
@@ -300,6 +312,13 @@ export class Lab {
     if (commands.some((command) => !PASSIVE.includes(command.do))) this.timeline.time = null;
     this.show(reply, false, !commands.some(({ drag }) => drag));
     if (this.queue.length) this.exchange();
+  }
+
+  /** Escape from an edit that may be in an endless loop. */
+  async stopEdit() {
+    this.host.interrupt();
+    await sleep(0); // the request in flight fails first
+    this.setEditAside();
   }
 
   onLost(reason) {
@@ -371,6 +390,7 @@ export class Lab {
     this.draw(glides);
     const display = this.display;
     if ("code" in changes) this.code.update(display);
+    if ("edit" in changes) this.code.showPrinted(changes.edit);
     if ("error" in changes && this.isLive) this.error.update(display.error);
     this.popup.onReply(changes);
     if (changes.menu) this.popup.showMenu(changes.menu, this.opener);
@@ -425,8 +445,10 @@ export class Lab {
   }
 
   currentNotice() {
-    if (this.progress) return [this.progress];
     const isStuck = this.requestedAt && performance.now() - this.requestedAt > 1000 * STUCK_AFTER;
+    if (isStuck && this.isEdited && this.host.listings)
+      return ["Python is busy.", "Stop, and use the book’s code", () => this.stopEdit()];
+    if (this.progress) return [this.progress];
     if (isStuck)
       return this.host.whenBusy ?? ["Python is busy.", this.host.interrupt && "Stop it", this.host.interrupt];
     if (this.hasUnseenEdit) return ["Your edit has not run yet.", "Start", () => this.wake()];

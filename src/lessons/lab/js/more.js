@@ -67,7 +67,9 @@ export class More {
   }
 
   buildSettings() {
-    const others = Object.entries(this.lab.doc.fields).filter(([, { kind }]) => kind !== "choice"); // see design.js
+    const { fields, onlyFor = {} } = this.lab.doc;
+    const isUsed = (name) => !onlyFor[name] || Object.values(this.lab.display.settings).includes(onlyFor[name]);
+    const others = Object.entries(fields).filter(([name, { kind }]) => kind !== "choice" && isUsed(name)); // see design.js
     this.fields = new Fields({ ...Object.fromEntries(others), seed: SEED }, this.lab.display.settings);
     for (const { name, el, read } of this.fields.inputs) {
       el.addEventListener("change", () => {
@@ -123,15 +125,19 @@ export class More {
   }
 
   async deliver({ as, text }) {
-    if (as === "file") return download(`${this.lab.doc.name.replaceAll("/", "-")}.json`, text);
+    const caveat = this.lab.display.edit ? ", without your edit, so it may replay differently" : "";
+    if (as === "file") {
+      setText(this.status, `Saved${caveat}.`);
+      return download(`${this.lab.doc.name.replaceAll("/", "-")}.json`, text);
+    }
     this.output.value = as === "link" ? `${location.href.split("#")[0]}#lab=${text}` : text;
     this.output.hidden = false;
     this.output.select();
     try {
       await navigator.clipboard.writeText(this.output.value);
-      setText(this.status, "Copied.");
+      setText(this.status, `Copied${caveat}.`);
     } catch {
-      setText(this.status, "Copy this text:");
+      setText(this.status, `Copy this text. It describes the run${caveat}.`);
     }
   }
 }

@@ -7,6 +7,22 @@ export class Overlay {
     this.place = place;
     this.dialog = html("dialog", { class: "ll-overlay", "aria-label": "Lab" });
     this.dialog.addEventListener("close", () => this.dialog.open || this.close());
+    window.addEventListener("popstate", () => this.onBack());
+  }
+
+  /** The lab looks like a page of its own, so it gets an entry in the history, and Back closes it. */
+  enterHistory() {
+    if (history.state?.isLab) return;
+    history.scrollRestoration = "manual"; // close() finds the reader's place, which an edit may move
+    history.pushState({ isLab: true }, "");
+    history.scrollRestoration = "auto";
+  }
+
+  onBack() {
+    if (!this.isLeaving) this.close();
+    else if (this.isOpen) this.enterHistory(); // it was opened again before the browser had gone back
+    this.isLeaving = false;
+    setTimeout(() => (history.scrollRestoration = "auto"));
   }
 
   get isOpen() {
@@ -23,6 +39,7 @@ export class Overlay {
     this.place.append(this.dialog);
     this.dialog.append(lab.root);
     this.dialog.showModal();
+    this.enterHistory();
     document.documentElement.classList.add("has-open-lab");
     lab.picture.focus();
     lab.arrange();
@@ -42,6 +59,9 @@ export class Overlay {
     lab.arrange();
     scrollBy({ top: anchor.getBoundingClientRect().top - top, behavior: "instant" });
     opener.focus({ preventScroll: true });
+    if (!history.state?.isLab || this.isLeaving) return;
+    this.isLeaving = true;
+    history.back();
   }
 }
 

@@ -26,7 +26,7 @@ export function mount(place) {
   };
   document.addEventListener("lessons:code-changed", onCodeChange, options);
   window.addEventListener("hashchange", () => followLink(place, lab), options);
-  followLink(place, lab);
+  if (!place.closest(".lesson-live-output")) followLink(place, lab); // not again when its cell runs
   if (place.matches(MAIN_LAB)) joinPage(place, lab, options);
 }
 
@@ -82,6 +82,7 @@ function pageHost(python, place) {
       onProgress();
       python.addEventListener("progress", onProgress);
       await python.start().finally(() => python.removeEventListener("progress", onProgress));
+      report("Starting the lab…");
     },
     request: (request, options) => python.request("lab", request, options),
     interrupt: () => python.restart(),
@@ -95,5 +96,7 @@ function followLink(place, lab) {
   if (link?.split(":")[0] !== lab.doc.name && location.hash !== `#${place.id}`) return;
   place.closest("details")?.setAttribute("open", ""); // it may be in a folded section
   place.scrollIntoView({ block: "start" });
-  if (link) lab.act({ do: "load", link });
+  if (!link) return;
+  lab.host.overlay?.open(lab, lab.bar.expand);
+  lab.act({ do: "load", link });
 }

@@ -24,6 +24,21 @@ function colours({ tagHighlighter, tags }) {
   return tagHighlighter(classes.map(([tag, css]) => ({ tag, class: css })));
 }
 
+/** Tab indents only once the reader has clicked or typed in the editor. Until then, it moves the focus on. */
+function tabKey({ EditorView, Prec, keymap, indentWithTab }) {
+  let isEditing = false;
+  const handlers = {
+    mousedown: () => void (isEditing = true),
+    keydown: ({ key }) => {
+      if (!["Tab", "Shift", "Alt", "Control", "Meta"].includes(key)) isEditing = key !== "Escape";
+    },
+    blur: () => void (isEditing &&= !document.hasFocus()), // a visit to another window does not count
+  };
+  const ifEditing = (command) => (view) => isEditing && command(view);
+  const binding = { key: "Tab", run: ifEditing(indentWithTab.run), shift: ifEditing(indentWithTab.shift) };
+  return [Prec.highest(EditorView.domEventHandlers(handlers)), keymap.of([binding])];
+}
+
 export function editorOf(code, { text, label, onChange, keys }) {
   const { EditorView, EditorState } = code;
   const extensions = [
@@ -40,7 +55,8 @@ export function editorOf(code, { text, label, onChange, keys }) {
     EditorState.tabSize.of(4),
     code.syntaxHighlighting(colours(code)),
     code.Prec.highest(code.keymap.of(keys)),
-    code.keymap.of([...code.closeBracketsKeymap, ...code.defaultKeymap, ...code.historyKeymap, code.indentWithTab]),
+    code.keymap.of([...code.closeBracketsKeymap, ...code.defaultKeymap, ...code.historyKeymap]),
+    tabKey(code),
     EditorView.contentAttributes.of({
       "aria-label": label,
       tabindex: "0", // axe-core requires scrollable regions to be focusable

@@ -302,6 +302,10 @@ LAB = Lab(
     challenges=CHALLENGES,
     users=(Client, Watched, WatchedMinimal),
     alternatives=["full package"],
+    only_for=dict.fromkeys(
+        ("spares", "pre_vote", "check_quorum", "lease", "compact_after", "chunk_size"),
+        "full package",
+    ),
     parameters={
         "design": Choice(DESIGNS, help="The listing on this page, or another design."),
         "servers": IntegerField(1, 7, help="The number of voters."),
@@ -316,12 +320,7 @@ LAB = Lab(
             "s",
             help="The range from which timeouts are drawn.",
         ),
-        "spares": IntegerField(
-            0,
-            3,
-            help="Servers that can join later. This setting and those below it "
-            "need the full package.",
-        ),
+        "spares": IntegerField(0, 3, help="Servers that can join later."),
         "pre_vote": BooleanField(help="Poll the voters before starting a new term."),
         "check_quorum": BooleanField(
             help="A leader steps down if it loses contact with a majority."
