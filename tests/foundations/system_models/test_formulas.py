@@ -8,20 +8,28 @@ import pytest
 
 from lessons.check import Explorer
 from lessons.foundations.system_models import at_least, nines, uptime_fraction
-from lessons.foundations.system_models.study import experiments
+from lessons.foundations.system_models.study.checks import naive, scenarios
 from lessons.foundations.system_models.study.generals import generals
+from lessons.sim import Link, Simulation
+from lessons.trace import Sent
 
 
 @pytest.mark.parametrize("k", [1, 2, 3, 4])
 def test_the_generals_disagree_if_the_last_message_does_not_arrive(k: int) -> None:
-    assert experiments.attackers(k, loss=0.0, runs=1) == {2: 1}
+    lossless = generals(k)
+    lossless.run()
+    assert {node.decision for node in lossless.state.values()} == {"attacks"}
     result = Explorer(partial(generals, k)).run()
     assert result.invariant == "SameDecision"
     assert len(result.schedule) == k + 1
 
 
 def test_retries_are_executed_as_often_as_the_formula_predicts() -> None:
-    attempts, executions = experiments.retry_counts(loss=0.2, requests=500)
+    sim = Simulation(1, network=Link(loss=0.2))
+    sim.add("server", naive.NoDeduplication)
+    sim.add("alice", scenarios.Depositor, deposits=500)
+    attempts = sum(event.node == "alice" for event in sim.run().only(Sent))
+    executions = sim.node("server").balance / 10
     assert attempts / 500 == pytest.approx(1 / 0.64, rel=0.1)
     assert executions / 500 == pytest.approx(1 / 0.8, rel=0.1)
 

@@ -81,6 +81,11 @@ def test_relaying_repairs_the_loss_in_the_opening() -> None:
     assert delivered(sim, "shop3") == ["tea £4", "coffee £5"]
 
 
+def test_the_opening_loses_its_packet_whatever_the_design_derives_from() -> None:
+    violation = scenarios.origin_crashes(naive.NeverRelays).run(until=0.145).violation
+    assert "Shop 3 has missed “coffee £5”" in str(violation)
+
+
 def test_an_early_update_is_held_back_until_its_predecessor_arrives() -> None:
     sim = scenarios.overtaking(FifoBroadcast)
     sim.run(until=0.027)

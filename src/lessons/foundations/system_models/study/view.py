@@ -92,9 +92,12 @@ def draw_either(moment: Moment) -> Content:
     if not moment.clients:
         return draw(moment)
     tone = "failed" if moment.violation else None
-    alice = Box("Alice", Chip(f"paid in £{moment['alice'].requested}"), node="alice")
+    clients = [
+        Box(each.name.title(), Chip(f"paid in £{each.requested}"), node=each.name)
+        for each in moment.clients
+    ]
     balance = Chip(f"balance £{moment['server'].balance}", tone=tone)
-    return Column([alice, Box("Server", balance, node="server")], gap=90)
+    return Column([Row(clients, gap=30), Box("Server", balance, node="server")], gap=90)
 
 
 def updates_only(message: object) -> Tone:

@@ -27,8 +27,20 @@ def AtMostOnce(state: State) -> str | None:
     return None
 
 
+@invariant("A reply gives the balance just after its deposit, which is never undone.")
+def RepliesMatchBalance(sim: Simulation) -> Iterator[str]:
+    """Every deposit raises the balance, so no two can have the same result."""
+    results = [each.value for each in sim.trace.history() if each.outcome == "ok"]
+    server = sim.state["server"]
+    for result, times in Counter(results).items():
+        if times > 1:
+            yield f"{times} deposits were answered with a balance of £{result}"
+        if server.up and server.balance < result:
+            yield f"a client was told £{result}, but the balance is £{server.balance}"
+
+
 def ExactlyOnce(sim: Simulation) -> Iterator[str]:
-    """Check that every deposit was answered and counted by the end of a run."""
+    """Every deposit is executed and answered."""
     for operation in sim.trace.history():
         if operation.outcome != "ok":
             yield f"a deposit by {operation.client} was never answered"
@@ -120,7 +132,7 @@ class BroadcastAgreement:
 
 
 def BroadcastValidity(sim: Simulation) -> Iterator[str]:
-    """Check that each surviving origin has delivered its updates by the end."""
+    """Each surviving origin delivers its own updates."""
     for node in sim.state.watching("delivered"):
         for update in node.broadcasts:
             if update not in node.delivered:
@@ -128,7 +140,7 @@ def BroadcastValidity(sim: Simulation) -> Iterator[str]:
 
 
 def SurvivorsAgree(sim: Simulation) -> str | None:
-    """Check that agreement was actually reached by the end of a run."""
+    """All surviving nodes deliver the same updates."""
     return disagreement(sim.state)
 
 

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 from typing import Literal
 
-from lessons.check import Sweep, with_mixin
+from lessons.check import Delivers, Sweep, with_mixin
 from lessons.foundations.system_models.study.checks.invariants import (
     BROADCAST_INVARIANTS,
     AtMostOnce,
@@ -14,6 +14,7 @@ from lessons.foundations.system_models.study.checks.invariants import (
     BroadcastValidity,
     ExactlyOnce,
     FifoOrder,
+    RepliesMatchBalance,
     SurvivorsAgree,
 )
 from lessons.minimal.system_models import (
@@ -25,6 +26,7 @@ from lessons.minimal.system_models import (
     Update,
 )
 from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
+from lessons.trace import Sent
 
 NODES = ("server", "shop1", "shop2", "shop3")
 LOSSY = Link(Uniform(0.001, 0.02), loss=0.2, duplicate=0.05)
@@ -81,6 +83,14 @@ def busy_account(seed: int, server: type[Account] = Account) -> Simulation:
     return sim
 
 
+def full_disk(seed: int) -> Simulation:
+    """Like ``busy_account``, but the server's disk is also full for a while."""
+    sim = busy_account(seed)
+    sim.at(0.2).limit_disk("server", 0)
+    sim.at(0.4).limit_disk("server", None)
+    return sim
+
+
 class Shop(BestEffortBroadcast):
     """Broadcasts prices on request, and shows its state to checks and pictures."""
 
@@ -119,13 +129,15 @@ def shops(
 def origin_crashes(design: Broadcast) -> Simulation:
     """Two packets are lost, and the server crashes before it resends the second."""
     sim = shops(design=design)
-    sim.set_invariants((BroadcastAgreement,))
+    sim.set_invariants(())
     sim.at(0.01).ask("server", "set_price", ["tea", 4])
     sim.at(0.015).drop("server", "shop1", 1)
     sim.at(0.1).ask("server", "set_price", ["coffee", 5])
-    # Under relaying, the server has also sent an acknowledgement on this link.
-    number = 3 if issubclass(design, ReliableBroadcast) else 2
-    sim.at(0.105).drop("server", "shop3", number)
+    # The packet's number depends on what else the design has sent on this link.
+    links = [(each.node, each.to) for each in sim.run(until=0.1001).only(Sent)]
+    if number := links.count(("server", "shop3")):
+        sim.at(0.105).drop("server", "shop3", number)
+    sim.set_invariants((BroadcastAgreement,))
     sim.at(0.14).crash("server")
     return sim
 
@@ -156,9 +168,9 @@ def loss_then_crash(design: Broadcast) -> Simulation:
 
 
 def busy_shops(
-    seed: int, design: Broadcast = FifoBroadcast, fifo: bool = True
+    seed: int, design: Broadcast = FifoBroadcast, fifo: bool = True, crashes: int = 3
 ) -> Simulation:
-    """Any node may broadcast, the network misbehaves, and up to three nodes crash."""
+    """Any node may broadcast, the network misbehaves, and some nodes may crash."""
     sim = Simulation(seed, network=LOSSY, invariants=BROADCAST_INVARIANTS)
     if not fifo:
         sim.set_invariants((BroadcastIntegrity, BroadcastAgreement))
@@ -166,27 +178,59 @@ def busy_shops(
     rng = Random(seed)
     for price in range(1, 7):
         sim.at(0.03 * price).ask(rng.choice(NODES), "set_price", ["tea", price])
-    for node in rng.sample(NODES, rng.randrange(len(NODES))):
+    for node in rng.sample(NODES, rng.randint(0, crashes)):
         sim.at(rng.uniform(0.03, 0.3)).crash(node)
     nemesis = Nemesis(("pause", "partition", "one_way"), every=0.08, duration=0.1)
     sim.inject_random_faults(nemesis, until=0.3)
     return sim
 
 
+def relay_crashes(seed: int) -> Simulation:
+    """Half of the packets are lost, until both the origin and a shop have crashed."""
+    sim = shops(seed, design=FifoBroadcast)
+    rng = Random(seed)
+    sim.at(0.0).set_link(loss=0.5)
+    sim.at(0.01).ask("server", "set_price", ["tea", 4])
+    sim.at(0.01).ask("server", "set_price", ["coffee", 5])
+    for node in ("server", rng.choice(NODES[1:])):
+        sim.at(rng.uniform(0.02, 0.06)).crash(node)
+    sim.at(0.06).set_link()
+    return sim
+
+
+RPC_CHECKS = (RepliesMatchBalance, ExactlyOnce)
+BROADCAST_CHECKS = (BroadcastValidity, SurvivorsAgree)
 SWEEPS = {
-    "rpc": Sweep(busy_account, until=10.0, final_checks=ExactlyOnce, aimed=True),
+    "rpc": Sweep(busy_account, until=10.0, final_checks=RPC_CHECKS, aimed=True),
     "broadcast": Sweep(
         busy_shops,
         until=1.5,
-        final_checks=(BroadcastValidity, SurvivorsAgree),
+        final_checks=BROADCAST_CHECKS,
         aimed=True,
     ),
     # The hold-back queue of FIFO broadcast would hide a duplicate from the layer below.
     "unordered": Sweep(
         busy_shops,
         until=1.5,
-        final_checks=(BroadcastValidity, SurvivorsAgree),
+        final_checks=BROADCAST_CHECKS,
         parameters={"design": ReliableBroadcast, "fifo": False},
         aimed=True,
     ),
+    # Likewise, relaying would hide a duplicate or a loss on a reliable link.
+    "best_effort": Sweep(
+        busy_shops,
+        until=1.5,
+        final_checks=BROADCAST_CHECKS,
+        parameters={"design": BestEffortBroadcast, "fifo": False, "crashes": 0},
+        aimed=True,
+    ),
+    "relays": Sweep(relay_crashes, 0.5, BROADCAST_CHECKS, work=Delivers("Packet")),
+    "full_disk": Sweep(full_disk, until=10.0, final_checks=RPC_CHECKS, aimed=True),
+}
+LISTING_SWEEPS = {
+    "full_disk": 50,
+    "relays": 100,
+    "best_effort": 30,
+    "unordered": 15,
+    "broadcast": 25,
 }
