@@ -1,10 +1,10 @@
 """The minimal clocks and snapshot, and the tasks that the lab sets."""
 
-from itertools import permutations
 from random import Random
 
 import pytest
 
+from lessons.check import sweep
 from lessons.foundations import clocks
 from lessons.foundations.clocks.study import lab
 from lessons.foundations.clocks.study.checks import naive
@@ -20,6 +20,7 @@ from lessons.foundations.clocks.study.checks.workload import (
     lamport_clock,
     vector_clock,
 )
+from lessons.foundations.clocks.study.minimal_inputs import MINIMAL_INPUTS
 from lessons.foundations.clocks.study.view import CHAT_VIEW
 from lessons.minimal import clocks as minimal
 from lessons.viz import play
@@ -57,23 +58,8 @@ def test_all_windows_agree_on_a_causal_order(clock, seeds):
 
 
 @pytest.mark.parametrize("seeds", SEEDS)
-def test_vectors_capture_happens_before_exactly(seeds):
-    for seed in seeds:
-        rng = Random(seed)
-        vectors = {name: minimal.VectorClock(name, "abc") for name in "abc"}
-        past = {name: set() for name in "abc"}
-        events = []  # The timestamp and causal past of each event.
-        for number in range(20):
-            name = rng.choice("abc")
-            if events and rng.random() < 0.5:
-                sent, causes = rng.choice(events)
-                timestamp = vectors[name].receive(sent)
-            else:
-                timestamp, causes = vectors[name].tick(), set()
-            past[name] = past[name] | causes | {number}
-            events.append((timestamp, past[name]))
-        for (first, first_past), (second, second_past) in permutations(events, 2):
-            assert minimal.happens_before(first, second) == (first_past < second_past)
+def test_the_clocks_respect_happens_before_in_random_histories(seeds):
+    assert sweep(MINIMAL_INPUTS, seeds).holds
 
 
 def test_the_hybrid_clock_agrees_with_the_full_package():

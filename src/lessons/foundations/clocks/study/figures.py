@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
-from lessons.foundations.clocks import Exchange
 from lessons.minimal import clocks as minimal
 from lessons.viz.draw import (
     Arrow,
@@ -207,9 +206,8 @@ def cuts() -> Figure:
     )
 
 
-def offset_errors(exchanges: Sequence[Exchange]) -> Figure:
-    """Plot the offsets measured between two correct clocks against the round trip."""
-    points = [(1000 * each.delay, 1000 * each.offset) for each in exchanges]
+def offset_errors(points: Sequence[tuple[float, float]]) -> Figure:
+    """Plot pairs of a round-trip delay and the estimate's error, in milliseconds."""
     longest = max(delay for delay, _ in points)
     bound = [(longest, longest / 2), (0, 0), (longest, -longest / 2)]
     series = [
@@ -220,5 +218,5 @@ def offset_errors(exchanges: Sequence[Exchange]) -> Figure:
         Plot(series, x_label="round-trip delay (ms)", y_label="error (ms)", height=220),
         alt="The errors fill a wedge that widens with the round-trip delay. None lies "
         "outside the lines at plus and minus half of the delay.",
-        caption=f"The errors of {len(exchanges)} offset estimates.",
+        caption=f"The errors of {len(points)} offset estimates.",
     )

@@ -105,6 +105,28 @@ def clock_condition(*, after_delivery: bool) -> type:
 ClockCondition = clock_condition(after_delivery=False)
 
 
+@invariant("All windows show posts in the same order, with causes before effects.")
+def WindowsAgree(sim: Simulation) -> Iterator[str]:
+    """Compare each pair of posts in a window with the other users' views of them."""
+    users = sim.state.watching("window")
+    shown = {pair for user in users for pair in combinations(user.window, 2)}
+    for user in users:
+        for upper, lower in combinations(user.window, 2):
+            order = f"{user.name} shows “{upper.text}” above “{lower.text}”"
+            if (lower, upper) in combinations(sim.state[upper.author].posts, 2):
+                yield f"{order}, which its author had already read"
+            elif (lower, upper) in shown:
+                yield f"{order}, but another window does the opposite"
+
+
+def PostsAreShown(sim: Simulation) -> Iterator[str]:
+    """Every window shows every post, if the network loses none."""
+    written = sum(action.name == "ask" for action in sim.actions)
+    for user in sim.state.watching("window"):
+        if len(user.window) != written:
+            yield f"{user.name} shows {len(user.window)} of {written} posts"
+
+
 @invariant(
     "Vector timestamps are ordered exactly by happens-before.", cite="Mattern 1989"
 )
@@ -161,11 +183,12 @@ def MoneyConserved(state: State) -> str | None:
     # The full package's initiator collects the parts, and reports their total.
     branches = [node for node in state.values() if "counted" in node]
     totals = [total for branch in branches for total in branch.counted]
+    expected = INITIAL_BALANCE * len(branches)  # This includes crashed branches.
     if not branches:  # The minimal branches keep their parts.
         branches = [node for node in state.values() if "recorded_balance" in node]
         total = snapshot_total(branches)
         totals = [] if total is None else [total]
-    expected = INITIAL_BALANCE * len(branches)  # This includes crashed branches.
+        expected = sum(branch.initial for branch in branches)
     for total in totals:
         if total != expected:
             return f"the snapshot contains {total} coins, but there are {expected}"
@@ -178,3 +201,11 @@ def snapshot_total(branches: Sequence[Any]) -> int | None:
         return None
     parts: list[int] = [b.recorded_balance + b.recorded_in_flight for b in branches]
     return sum(parts)
+
+
+def SnapshotCompletes(sim: Simulation) -> Iterator[str]:
+    """Every branch records its balance, and receives a marker on each channel."""
+    if any(action.args.get("operation") == "snapshot" for action in sim.actions):
+        for branch in sim.state.values():
+            if snapshot_total([branch]) is None:
+                yield f"{branch.name} has not completed its part of the snapshot"

@@ -12,8 +12,11 @@ from lessons.foundations.clocks.study.checks.invariants import (
     CloseToWallClock,
     MoneyConserved,
     MonotonicReadings,
+    PostsAreShown,
+    SnapshotCompletes,
     StrongClockCondition,
     TimeWithinErrorBound,
+    WindowsAgree,
     clock_condition,
 )
 from lessons.foundations.clocks.study.checks.naive import (
@@ -33,6 +36,7 @@ from lessons.foundations.clocks.study.checks.workload import (
     hybrid_clock,
     lamport_clock,
 )
+from lessons.foundations.clocks.study.minimal_inputs import MINIMAL_INPUTS
 from lessons.node import Node
 from lessons.sim import (
     Action,
@@ -233,16 +237,23 @@ def busy_audit(
 
 
 def lossy_chat(seed: int | str) -> Simulation:
-    """The chat with minimal Lamport clocks, in which some posts are lost."""
+    """The chat with minimal Lamport clocks, in which posts are slow or lost."""
     sim = chat(seed, lamport_clock)
-    sim.at(0.0).set_link(loss=0.2)
+    sim.at(0.0).set_link(loss=0.2, latency=Exponential(0.2))
     return sim
 
 
 SWEEPS |= {
-    "minimal_lamport": Sweep(lossy_chat, until=3.0, work=Delivers("Post")),
+    "minimal_lamport": Sweep(lossy_chat, 3.0, WindowsAgree, work=Delivers("Post")),
     "minimal_hybrid": Sweep(
-        chat, until=3.0, parameters={"clock": hybrid_clock}, work=Delivers("Post")
+        chat, 3.0, (WindowsAgree, PostsAreShown), parameters={"clock": hybrid_clock}
     ),
-    "minimal_bank": Sweep(busy_audit, until=3.0, work=Delivers("Marker")),
+    "minimal_bank": Sweep(busy_audit, 3.0, SnapshotCompletes),
+    "minimal_inputs": MINIMAL_INPUTS,
+}
+LISTING_SWEEPS = {
+    "minimal_lamport": 100,
+    "minimal_hybrid": 100,
+    "minimal_bank": 100,
+    "minimal_inputs": 300,
 }

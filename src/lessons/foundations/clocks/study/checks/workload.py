@@ -52,9 +52,9 @@ class Chat(minimal.ChatNode):
         return max(0, round(1000 * self.now))
 
 
-def lamport_clock(node: Chat) -> minimal.LamportClock:
-    """Return the minimal Lamport clock."""
-    return minimal.LamportClock()
+def lamport_clock(node: Chat) -> Any:
+    """Keep the clock that the minimal chat has created for itself."""
+    return node.clock
 
 
 def vector_clock(node: Chat) -> minimal.VectorClock:
@@ -210,7 +210,17 @@ class Branch(SnapshotNode):
 class MinimalBranch(minimal.Branch):
     """The minimal branch, with its state exposed for pictures and invariants."""
 
-    watched = ("balance", "recorded_balance", "recorded_in_flight", "awaiting")
+    watched = (
+        "balance",
+        "recorded_balance",
+        "recorded_in_flight",
+        "awaiting",
+        "initial",
+    )
+
+    def start(self) -> None:
+        super().start()
+        self.initial = self.balance
 
 
 @message

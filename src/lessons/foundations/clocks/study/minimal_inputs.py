@@ -1,0 +1,100 @@
+"""Checks of the minimal clocks on random exchanges and events."""
+
+from collections.abc import Callable, Iterator
+from itertools import product
+from random import Random
+from typing import Any, NamedTuple
+
+from lessons.check import input_sweep, invariant
+from lessons.minimal import clocks as minimal
+
+NODES = ("Alice", "Bob", "Carol")
+
+
+class Event(NamedTuple):
+    """An event's timestamp, and the numbers of itself and of all its causes."""
+
+    timestamp: Any
+    past: frozenset[int]
+    text: str
+
+
+def histories(rng: Random, clock_of: Callable[[str], Any]) -> Iterator[list[Event]]:
+    """Yield a history after each of its events, so that a failing one is short."""
+    clocks = {name: clock_of(name) for name in NODES}
+    pasts: dict[str, frozenset[int]] = dict.fromkeys(NODES, frozenset())
+    events: list[Event] = []
+    for number in range(1, 13):
+        name = rng.choice(NODES)
+        pasts[name] |= {number}
+        if events and rng.random() < 0.6:
+            sent = rng.choice(events)
+            pasts[name] |= sent.past
+            timestamp = clocks[name].receive(sent.timestamp)
+            text = f"{name} receives {sent.timestamp} at {timestamp}"
+        else:
+            timestamp = clocks[name].tick()
+            text = f"{name} ticks to {timestamp}"
+        events.append(Event(timestamp, pasts[name], text))
+        yield events
+
+
+def story(events: list[Event], first: Event, second: Event) -> str:
+    """List two events with their causes, and say how the two are related."""
+    steps = [events[number - 1].text for number in sorted(first.past | second.past)]
+    relation = "happens" if first.past < second.past else "does not happen"
+    pair = f"{first.timestamp} {relation} before the one at {second.timestamp}"
+    return f"{'; '.join(steps)}. The event at {pair}"
+
+
+@invariant("The true offset lies within the reported error bound.")
+def TimeWithinErrorBound(rng: Random) -> Iterator[str]:
+    """Choose the offset and the delays, and derive the timestamps from them."""
+    t1, request, handling, response = rng.choices(range(0, 60, 10), k=4)
+    truth = rng.randrange(-500, 500, 10)
+    t2 = t1 + request + truth
+    times = (t1, t2, t2 + handling, t1 + request + handling + response)
+    offset, error = minimal.estimate_offset(*times)
+    if abs(offset - truth) > error:
+        yield f"estimate_offset{times} gives {offset} ± {error} instead of {truth}"
+
+
+@invariant("A cause has a smaller timestamp than its effect.")
+def ClockCondition(rng: Random) -> Iterator[str]:
+    """Include receive events, and wall clocks that jump in both directions."""
+    for clock_of in (
+        lambda name: minimal.LamportClock(),
+        lambda name: minimal.HybridClock(lambda: rng.randint(1, 5)),
+    ):
+        for events in histories(rng, clock_of):
+            effect = events[-1]
+            for cause in events:
+                if cause.past < effect.past and not cause.timestamp < effect.timestamp:
+                    yield f"{story(events, cause, effect)}, which is no larger"
+
+
+@invariant("Vector timestamps are ordered exactly by happens-before.")
+def StrongClockCondition(rng: Random) -> Iterator[str]:
+    """Compare every pair of events, including each with itself."""
+    for events in histories(rng, lambda name: minimal.VectorClock(name, NODES)):
+        for x, y in product(events, repeat=2):
+            answer = minimal.happens_before(x.timestamp, y.timestamp)
+            if answer != (x.past < y.past):
+                yield f"{story(events, x, y)}, but happens_before returns {answer}"
+
+
+@invariant("A hybrid timestamp is between its own wall clock and the fastest one.")
+def CloseToWallClock(rng: Random) -> Iterator[str]:
+    """With a single node, these two bounds are the same."""
+    readings = [1000]
+    clock = minimal.HybridClock(lambda: readings[-1])
+    for _ in range(5):
+        time, _counter = clock.tick()
+        if time != readings[-1]:
+            yield f"after ticks at the wall-clock times {readings}, the time is {time}"
+        readings.append(readings[-1] + rng.choice((0, 1, 50)))
+
+
+MINIMAL_INPUTS = input_sweep(
+    TimeWithinErrorBound, ClockCondition, StrongClockCondition, CloseToWallClock
+)
