@@ -9,13 +9,24 @@ import pytest
 from lessons.foundations.failure_detection.study.experiments import (
     expected_alarms,
     expected_periods,
-    false_alarms,
+    large_group,
     traffic,
     until_known,
     until_noticed,
 )
 from lessons.foundations.failure_detection.study.real_systems import serf_experiment
 from lessons.real import Missing
+
+
+def false_alarms(
+    seed: int, loss: float, indirect_probes: int, members: int = 40, periods: int = 20
+) -> float:
+    """Return the fraction of probes of healthy members that fail."""
+    sim, findings = large_group(
+        seed, members, loss, indirect_probes=indirect_probes, max_health_score=0
+    )
+    sim.run(periods + 0.9)
+    return findings.failed_probes / (members * periods)
 
 
 @pytest.mark.extended

@@ -8,7 +8,7 @@ import pytest
 
 from lessons.check import Sweep, sweep
 from lessons.foundations.failure_detection import Swim
-from lessons.foundations.failure_detection.study.checks.scenarios import group
+from lessons.foundations.failure_detection.study.checks.scenarios import SWEEPS, group
 from lessons.foundations.failure_detection.study.minimal_scenarios import (
     RANDOM_FAULTS,
     broken_link,
@@ -16,7 +16,7 @@ from lessons.foundations.failure_detection.study.minimal_scenarios import (
     random_broken_link,
     short_pause,
 )
-from lessons.minimal.failure_detection import Update, merge
+from lessons.minimal.failure_detection import SwimNode, Update, merge
 from lessons.sim import Simulation
 
 
@@ -80,6 +80,21 @@ def test_restarting_a_running_member_is_not_a_step_backwards() -> None:
 @pytest.mark.parametrize("scenario", [RANDOM_FAULTS, BROKEN_LINK])
 def test_the_invariants_hold_in_random_runs(scenario: Sweep) -> None:
     assert not sweep(scenario, range(20)).failures
+
+
+def test_a_sweep_notices_a_second_suspicion_without_a_timer() -> None:
+    class OneTimer(SwimNode):
+        def apply(self, update: Update) -> None:
+            if self.table[update.name].state == update.state == "suspect":
+                merge(self.table, update)
+            else:
+                super().apply(update)
+
+    assert sweep(SWEEPS["survivor"], range(10)).holds
+    failure = sweep(
+        SWEEPS["survivor"], range(10), parameters={"design": OneTimer}
+    ).first
+    assert failure is not None and failure.finding.name == "Complete"
 
 
 def test_opens_with_three_countdowns() -> None:

@@ -165,18 +165,7 @@ def expected_periods(members: int) -> float:
     return fsum((1 - elapsed / others) ** others for elapsed in range(others))
 
 
-def false_alarms(
-    seed: int, loss: float, indirect_probes: int, members: int = 40, periods: int = 20
-) -> float:
-    """Return the fraction of probes of healthy members that fail."""
-    sim, findings = large_group(
-        seed, members, loss, indirect_probes=indirect_probes, max_health_score=0
-    )
-    sim.run(periods + 0.9)
-    return findings.failed_probes / (members * periods)
-
-
 def expected_alarms(loss: float, indirect_probes: int) -> float:
-    """Predict ``false_alarms``: a direct probe needs 2 messages, an indirect one 4."""
+    """Predict the fraction of probes that fail. A path has 2 messages, or 4."""
     arrives = 1 - loss
     return float((1 - arrives**2) * (1 - arrives**4) ** indirect_probes)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
+from itertools import cycle
 from statistics import NormalDist
 
 from lessons.foundations.failure_detection.study.experiments import (
     expected_alarms,
-    false_alarms,
     informed_by_period,
 )
 from lessons.viz.draw import (
@@ -161,13 +161,13 @@ def gossip_spread() -> Figure:
     )
 
 
-def false_suspicions() -> Figure:
-    """The predicted and measured share of probes that fail because of message loss."""
-    tones: dict[int, Tone] = {0: "pending", 3: "new"}
+def false_suspicions(failed: dict[int, dict[float, float]]) -> Figure:
+    """Plot the fractions of failed probes, given by intermediaries and then by loss."""
+    tones: tuple[Tone, ...] = ("pending", "new", "ok", "muted")
     series = []
-    for k, tone in tones.items():
+    for k, tone in zip(failed, cycle(tones)):
         formula = [(p, 100 * expected_alarms(p / 100, k)) for p in range(31)]
-        measured = [(p, 100 * false_alarms(1, p / 100, k)) for p in (10, 20, 30)]
+        measured = [(100 * loss, 100 * share) for loss, share in failed[k].items()]
         series += [
             Series(f"k = {k}, formula", formula, tone=tone),
             Series(f"k = {k}, measured", measured, kind="points", tone=tone),
@@ -176,6 +176,5 @@ def false_suspicions() -> Figure:
         Plot(series, x_label="messages lost (%)", y_label="probes that fail (%)"),
         alt="As loss rises from 10% to 30%, failed probes rise from 19% to 51% without "
         "intermediaries, and from 1% to 22% with three. Measurements are close.",
-        caption="Probes of healthy members that fail, with k intermediaries. Each "
-        "point is 800 probes in a group of 40.",
+        caption="Probes of healthy members that fail, with k intermediaries.",
     )

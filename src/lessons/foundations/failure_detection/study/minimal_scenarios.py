@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterable
+from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
 from math import ceil
 from random import Random
@@ -17,10 +17,13 @@ from lessons.foundations.failure_detection.study.checks.common import (
 from lessons.foundations.failure_detection.study.checks.invariants import (
     INVARIANTS,
     Complete,
+    MonotonicUpdates,
+    NoResurrection,
     accurate,
 )
-from lessons.minimal.failure_detection import SwimNode, Update
+from lessons.minimal.failure_detection import Ping, SwimNode, Update
 from lessons.sim import Simulation
+from lessons.trace import Changed
 
 ALL_HEALTHY = (*INVARIANTS, accurate(*names(4)))
 
@@ -119,15 +122,63 @@ def random_broken_link(seed: int) -> Simulation:
 
 
 def mild_fault(seed: int) -> Simulation:
-    """One link fails, or one member pauses briefly. No member may be declared dead."""
+    """One link fails, or one member has two short pauses. None may be declared dead."""
     if seed % 3 == 0:
         return random_broken_link(seed)
     sim = fixed_group(seed, invariants=ALL_HEALTHY)
     rng = sim.world.rng_for("pause")
     member = rng.choice(names(4))
-    time = rng.uniform(0, 3)
-    sim.at(time).pause(member)
-    sim.at(time + rng.uniform(0.1, 2.0)).resume(member)
+    for time in (rng.uniform(0, 3), rng.uniform(9, 12)):
+        sim.at(time).pause(member)
+        sim.at(time + rng.uniform(0.1, 2.0)).resume(member)
+    return sim
+
+
+def ProbesSucceed(sim: Simulation) -> Iterator[str]:
+    """Every probe gets an ack, if the only fault is one broken link."""
+    if all(action.name == "cut" for action in sim.actions):
+        for change in sim.trace.only(Changed):
+            for name in change.after.get("countdowns", ()):
+                yield f"{change.node} suspects {name} at {change.time:.1f} s"
+
+
+class Messenger(WatchedMember):
+    """A member that also passes on any report that it is asked to."""
+
+    async def ask_tell(self, name: str, state: str, incarnation: int) -> None:
+        """Ping n1 with this update."""
+        await self.request(
+            "n1", Ping((Update(name, state, incarnation),)), self.timeout
+        )
+
+
+def lone_survivor(seed: int, design: type[SwimNode] = SwimNode) -> Simulation:
+    """n1 gets arbitrary old reports about two crashed members, and is then alone.
+
+    Faults rarely make a member miss just the refutation between two suspicions, and
+    when they do, the others' gossip usually covers up any mistake.
+    """
+    invariants = (MonotonicUpdates, NoResurrection)
+    sim = Simulation(seed, network=NETWORK, invariants=invariants)
+    sim.add(names(4), with_mixin(design, Messenger))
+    rng = sim.world.rng_for("reports")
+    end = rng.uniform(1, 8)
+    for name in ("n3", "n4"):
+        sim.at(0.0).crash(name)
+        for state in rng.choices(("alive", "suspect", "suspect", "dead"), k=3):
+            report = [name, state, rng.randint(1, 4)]
+            sim.at(rng.uniform(0, end)).ask("n2", "tell", report)
+    sim.at(end).crash("n2")
+    return sim
+
+
+def two_outages(seed: int) -> Simulation:
+    """n4 crashes and restarts twice, and may be declared dead each time."""
+    sim = fixed_group(seed)
+    rng = sim.world.rng_for("outages")
+    for time in (0.5, 15.0):
+        sim.at(time).crash("n4")
+        sim.at(time + rng.uniform(1, 10)).restart("n4")
     return sim
 
 

@@ -157,7 +157,7 @@ def accurate(*healthy: str) -> Callable[[State], str | None]:
 
 
 def Complete(sim: Simulation) -> Iterator[str]:
-    """Completeness: every running node eventually detects every crash."""
+    """Every running member lists every crashed member as dead."""
     down = [node.name for node in sim.state.values() if not node.up]
     for node in observers(sim.state):
         for each in node.members:

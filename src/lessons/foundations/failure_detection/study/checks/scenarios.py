@@ -78,6 +78,11 @@ SWEEPS = {
     ),
     "minimal": minimal_scenarios.RANDOM_FAULTS,
     "outage": Sweep(long_outage, until=75.0, final_checks=ViewsConverge),
-    "mild": Sweep(minimal_scenarios.mild_fault, until=15.0, work=Delivers("Ack")),
+    "mild": Sweep(minimal_scenarios.mild_fault, 21.0, minimal_scenarios.ProbesSucceed),
+    "survivor": Sweep(
+        minimal_scenarios.lone_survivor, 40.0, Complete, work=Delivers("Ack")
+    ),
+    "restarts": Sweep(minimal_scenarios.two_outages, 35.0, ViewsConverge),
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"mild": 50, "survivor": 50, "restarts": 15, "minimal": 30}
