@@ -4,17 +4,15 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from functools import lru_cache
 from typing import Any
 
-from lessons.check import Sweep, with_mixin
-from lessons.foundations.merkle_trees.study.checks.invariants import (
-    Converged,
-    TreeMatchesStore,
-)
-from lessons.minimal.merkle_trees import GetHashes, Item, Replica
+from lessons.check import Sweep, invariant, with_mixin
+from lessons.foundations.merkle_trees.study.checks.invariants import Converged
+from lessons.minimal.merkle_trees import BucketTree, GetHashes, Item, Replica, Versions
 from lessons.node import TimedOut
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
-from lessons.trace import Noted
+from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, State, Uniform
+from lessons.trace import Noted, Sent
 
 KEYS = ("egg", "ham", "jam", "nut", "fig", "tea", "yam", "soy")  # two per bucket
 NEVER = 1e6  # A period so long that the replica compares only on request.
@@ -98,6 +96,26 @@ class WatchedReplica(Replica):
             await self.repair(self.rng.choice(self.peers))
 
 
+@invariant("A replica's tree always equals a tree rebuilt from its store.")
+def TreeMatchesStore(state: State) -> str | None:
+    """A stale tree reports false differences and misses real ones."""
+    for replica in state.watching("items"):
+        if replica.root != rebuilt_root(replica.bits, frozenset(replica.items)):
+            return f"the tree of {replica.name} does not match its store"
+    return None
+
+
+@lru_cache(1000)
+def rebuilt_root(bits: int, items: frozenset[Item]) -> str:
+    """Build a tree with the listing's own hashes, but without relying on ``put``."""
+    tree = BucketTree(bits)
+    for item in sorted(items, key=lambda item: item.key):
+        tree.buckets[tree.bucket_of(item.key)][item.key] = item.version
+    for node in sorted(tree.hashes, reverse=True):
+        tree.rehash(node)
+    return tree.hashes[1].hex()[:8]
+
+
 def pair(
     seed: int | str = 1, design: type[Replica] = Replica, newer: str = ""
 ) -> Simulation:
@@ -135,19 +153,44 @@ def tied_writes(design: type[Replica]) -> Simulation:
     return sim
 
 
+def few_differences(seed: int) -> Simulation:
+    """Two equal replicas take up to three writes, and then take turns to repair."""
+    sim = pair(seed)
+    rng = sim.world.rng_for("writes")
+    for value in range(2, rng.randint(3, 5)):
+        write = [rng.choice((*KEYS, "cod")), str(value)]
+        sim.at(0.1).ask(rng.choice(("n1", "n2")), "write", write)
+    for time, name in enumerate(("n1", "n2") * 2, start=1):
+        sim.at(time).ask(name, "repair")
+    return sim
+
+
+@invariant("A comparison lists keys only from buckets that contain a difference.")
+def OnlyDifferences(sim: Simulation) -> Iterator[str]:
+    """The replicas start equal, so only a bucket that was written can differ."""
+    tree = BucketTree(sim.state["n1"].bits)
+    writes = [each for each in sim.actions if each.args.get("operation") == "write"]
+    written = {tree.bucket_of(each.args["args"][0]) for each in writes}
+    for sent in sim.trace.only(Sent):
+        if isinstance(sent.message, Versions):
+            for key, _version in sent.message.pairs:
+                if tree.bucket_of(key) not in written:
+                    yield f"{sent.node} lists {key}, whose bucket has no difference"
+
+
 def random_writes(seed: int, design: type[Replica] = Replica) -> Simulation:
-    """Three replicas accept writes during 2 s of crashes, partitions and loss."""
+    """Three replicas accept writes during 5 s of crashes, partitions and loss."""
     network = Link(Uniform(0.001, 0.02), loss=0.05, duplicate=0.05)
     disk = DiskModel(keep=0.0)
     sim = Simulation(seed, network=network, disk=disk, invariants=[TreeMatchesStore])
-    sim.add(["n1", "n2", "n3"], with_mixin(design, RandomReplica), period=0.3)
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.3, duration=0.3)
-    sim.inject_random_faults(nemesis, until=2.0)
+    sim.add(["n1", "n2", "n3"], with_mixin(design, RandomReplica))
+    nemesis = Nemesis(("crash", "pause", "partition"), every=0.7, duration=0.7)
+    sim.inject_random_faults(nemesis, until=5.0)
     return sim
 
 
 class RandomReplica(WatchedReplica):
-    """Writes random keys during the first two seconds, and notes each write."""
+    """Writes random keys during the first five seconds, and notes each write."""
 
     def start(self) -> None:
         super().start()
@@ -155,25 +198,29 @@ class RandomReplica(WatchedReplica):
 
     async def write_randomly(self) -> None:
         """Use coarse timestamps, so that some writes tie."""
-        while self.now < 2.0:
+        while self.now < 5.0:
             key, value = self.rng.choice(KEYS), str(self.rng.randrange(100))
-            item = Item(key, int(2 * self.now), value)
+            item = Item(key, int(self.now / 2), value)
             self.store(item)
             self.items = self.lookup(self.disk.keys())
             self.note("wrote", item=item)
-            await self.sleep(self.rng.uniform(0.1, 0.5))
+            await self.sleep(self.rng.uniform(0.3, 1.2))
 
 
 def NewestWritesWin(sim: Simulation) -> Iterator[str]:
     """Every replica ends up with the newest write of each key."""
     writes = [note.facts["item"] for note in sim.trace.only(Noted)]
-    writes.sort(key=lambda item: (item.timestamp, item.value))
-    newest = {item.key: item.version for item in writes}
-    for replica in sim.state.watching("versions"):
-        if replica.versions != newest:
+    writes.sort(key=lambda item: item.timestamp)
+    newest = {item.key: item.timestamp for item in writes}
+    replicas = sim.state.watching("items")
+    for replica in replicas:
+        if {item.key: item.timestamp for item in replica.items} != newest:
             yield f"{replica.name} does not have the newest write of every key"
+        elif set(replica.items) != set(replicas[0].items):
+            yield f"{replica.name} and {replicas[0].name} break a tie differently"
 
 
 MINIMAL_SWEEP = Sweep(
-    random_writes, until=8.0, final_checks=(Converged, NewestWritesWin), aimed=True
+    random_writes, until=20.0, final_checks=(Converged, NewestWritesWin), aimed=True
 )
+PAIR_SWEEP = Sweep(few_differences, 5.0, (OnlyDifferences, Converged))

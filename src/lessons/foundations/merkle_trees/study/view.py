@@ -6,7 +6,6 @@ from collections.abc import Mapping, Sequence
 from typing import Any
 
 from lessons.foundations.merkle_trees import TreeHead
-from lessons.foundations.merkle_trees.buckets import bucket_of
 from lessons.foundations.merkle_trees.study.checks.scenarios import (
     AppendEntry,
     EntryAppended,
@@ -120,14 +119,15 @@ def tone_of(moment: Moment, name: str, node: int) -> str | None:
         return "muted"
     if node not in equal:
         return None
-    repaired = moment["n1"].hashes[node] == moment["n2"].hashes[node]
+    repaired = len({replica.hashes[node] for replica in moment.servers}) == 1
     return "ok" if repaired else "pending"
 
 
 def store(moment: Moment, name: str) -> Box:
     """Draw a replica's tree above the keys and values in its buckets."""
     replica = moment[name]
-    other = moment["n2" if name == "n1" else "n1"]
+    common = set(replica.items).intersection(*(each.items for each in moment.servers))
+    tree = minimal.BucketTree(replica.bits)
     nodes: dict[Position, Content] = {}
     for node, digest in replica.hashes.items():
         depth = node.bit_length() - 1
@@ -138,24 +138,24 @@ def store(moment: Moment, name: str) -> Box:
         nodes[replica.bits - depth, node - 2**depth] = chip
     buckets: list[list[Content]] = [[] for _ in range(2**replica.bits)]
     for item in sorted(replica.items, key=lambda item: item.key):
-        differs = item not in other.items
+        differs = item not in common
         text = Text(f"{item.key}={item.value}", bold=differs)
-        buckets[bucket_of(item.key, replica.bits)].append(text)
+        buckets[tree.bucket_of(item.key) - len(buckets)].append(text)
     below = [Column(bucket, gap=2) for bucket in buckets]
     content: list[Content] = [draw_tree(nodes, below, drop=40)]
     if moment.violates("Converged"):
         content += [
             Chip(f"still has {item.key}={item.value}", tone="failed")
             for item in replica.items
-            if item not in other.items
+            if item not in common
         ]
-    elif moment.violation and name in moment.violation.reason:
+    elif moment.violates("TreeMatchesStore") and name in str(moment.violation):
         content.append(Chip("the tree is out of date", tone="failed"))
     return Box(f"Replica {name}", content, node=name)
 
 
 def draw(moment: Moment) -> Content:
-    """Draw two ledgers or two stores."""
+    """Draw two ledgers, or the stores."""
     if "entries" in moment["n1"].fields:
         return draw_ledgers(moment)
     key = [
@@ -164,8 +164,9 @@ def draw(moment: Moment) -> Content:
         Chip("repaired", tone="ok"),
         Text("equal", tone="muted"),
     ]
-    stores = Row([store(moment, "n1"), store(moment, "n2")], gap=76, overflow="stack")
-    return Column([stores, Row(key, gap=6)], gap=18)
+    boxes = [store(moment, replica.name) for replica in moment.servers]
+    stores = Row(boxes[:2], gap=76, overflow="stack")
+    return Column([stores, *boxes[2:], Row(key, gap=6)], gap=18)
 
 
 def label(message: object) -> str:

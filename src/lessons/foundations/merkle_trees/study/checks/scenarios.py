@@ -20,7 +20,11 @@ from lessons.foundations.merkle_trees.study.checks.invariants import (
     TreeMatchesStore,
 )
 from lessons.foundations.merkle_trees.study.checks.naive import DuplicatesOddNode
-from lessons.foundations.merkle_trees.study.minimal_scenarios import MINIMAL_SWEEP
+from lessons.foundations.merkle_trees.study.checks.random_inputs import MINIMAL_INPUTS
+from lessons.foundations.merkle_trees.study.minimal_scenarios import (
+    MINIMAL_SWEEP,
+    PAIR_SWEEP,
+)
 from lessons.node import (
     Client,
     Node,
@@ -338,4 +342,7 @@ SWEEPS = {
         aimed=True,
         work=Succeeds("put"),
     ),
+    "minimal_pair": PAIR_SWEEP,
+    "minimal_inputs": MINIMAL_INPUTS,
 }
+LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_pair": 40, "minimal": 80}

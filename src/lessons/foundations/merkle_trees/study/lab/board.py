@@ -1,6 +1,5 @@
 """The lab's board: what the reader can do, and what the lab says about it."""
 
-from lessons.foundations.merkle_trees.study.checks.invariants import TreeMatchesStore
 from lessons.foundations.merkle_trees.study.lab.model import (
     BITS,
     KEYS,
@@ -9,6 +8,7 @@ from lessons.foundations.merkle_trees.study.lab.model import (
     ReplicaPair,
 )
 from lessons.foundations.merkle_trees.study.lab.view import TreePicture
+from lessons.foundations.merkle_trees.study.minimal_scenarios import TreeMatchesStore
 from lessons.lab import (
     Board,
     Button,

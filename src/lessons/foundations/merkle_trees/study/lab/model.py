@@ -93,9 +93,8 @@ class ReplicaPair:
         bucket = tree.buckets[tree.bucket_of(PROVED)]
         entry = json.dumps(sorted(bucket.items())).encode()
         path = [tree.hashes[node] for node in sorted(self.proof, reverse=True)]
-        return verify_inclusion(
-            entry, KEYS.index(PROVED), path, len(KEYS), tree.hashes[1]
-        )
+        index = tree.bucket_of(PROVED) - len(tree.buckets)
+        return verify_inclusion(entry, index, path, len(KEYS), tree.hashes[1])
 
     def _ask(self, name: str, operation: str, *arguments: str) -> None:
         self.sim.faults.ask(name, operation, arguments)

@@ -1,0 +1,65 @@
+"""Checks of the minimal roots and inclusion proofs on random lists."""
+
+from collections.abc import Iterator
+from random import Random
+
+from lessons.check import input_sweep, invariant
+from lessons.foundations.merkle_trees.study.checks.invariants import describe
+from lessons.minimal.merkle_trees import (
+    audit_path,
+    leaf_hash,
+    root_hash,
+    verify_inclusion,
+)
+
+
+def random_list(rng: Random) -> tuple[bytes, ...]:
+    """Return one to nine distinct entries."""
+    return tuple(b"%d" % each for each in rng.sample(range(100), rng.randint(1, 9)))
+
+
+@invariant("Different lists have different root hashes.")
+def UniqueRoots(rng: Random) -> Iterator[str]:
+    """Try small changes to a list, and entries that pose as interior nodes."""
+    entries = random_list(rng)
+    lists = [(), (b"",), entries, entries[::-1], entries + entries[-1:]]
+    lists += [(*entries[:at], b"", *entries[at + 1 :]) for at in range(len(entries))]
+    for number in rng.sample(range(10_000), 30):
+        pair = (b"%d" % number, b"0")
+        children = b"".join(map(leaf_hash, pair))
+        # The last two succeed if only one kind of node has a prefix.
+        lists += [pair, (children,), (b"\x01" + children,), (children[1:],)]
+    found: dict[bytes, tuple[bytes, ...]] = {}
+    for each in lists:
+        if (other := found.setdefault(root_hash(each), each)) != each:
+            yield f"{describe(other)} and {describe(each)} have the same root"
+
+
+@invariant("The inclusion proof of every entry is accepted.")
+def ProofsVerify(rng: Random) -> Iterator[str]:
+    """Verify each entry of a list."""
+    entries = random_list(rng)
+    for index, entry in enumerate(entries):
+        path = audit_path(entries, index)
+        if not verify_inclusion(entry, index, path, len(entries), root_hash(entries)):
+            yield f"the proof for index {index} of {describe(entries)} is rejected"
+
+
+@invariant("A proof is accepted only if the list has that entry at that position.")
+def ForgedProofsRejected(rng: Random) -> Iterator[str]:
+    """Make false claims, with a real path and with paths of the wrong length."""
+    entries = random_list(rng)
+    root = root_hash(entries)
+    real = rng.randrange(len(entries))
+    path = audit_path(entries, real)
+    claims = [(entries[real], index) for index in range(-1, 11) if index != real]
+    for entry, index in [(b"other", real), *claims]:
+        for hashes in (path, path[1:], [root, *path], []):
+            if verify_inclusion(entry, index, hashes, len(entries), root):
+                yield (
+                    f"{entry.decode()} is accepted at index {index} of "
+                    f"{describe(entries)}, with a path of length {len(hashes)}"
+                )
+
+
+MINIMAL_INPUTS = input_sweep(UniqueRoots, ProofsVerify, ForgedProofsRejected)
