@@ -6,20 +6,15 @@ from random import Random
 
 import pytest
 
-from lessons.minimal.hash_ring import Ring, Token, stable_hash, transfers
+from lessons.minimal.hash_ring import Ring, Token, stable_hash
 from lessons.partitioning.hash_ring import blake
 from lessons.partitioning.hash_ring.study.minimal_checks import (
     MinimalPlacement,
+    exact_transfers,
+    random_tokens,
+    ring_of,
     violations,
 )
-
-
-def random_ring(rng: Random) -> Ring:
-    """Return a ring with so few positions that tokens often collide."""
-    ring = Ring()
-    for _ in range(rng.randint(1, 8)):
-        ring.add_token(rng.randrange(20), rng.choice("ABCD"))
-    return ring
 
 
 def clockwise(ring: Ring, position: int) -> list[str]:
@@ -49,19 +44,12 @@ def test_the_random_clusters_expose_a_ring_without_virtual_nodes() -> None:
 def test_lookups_and_transfers_agree_with_a_linear_search() -> None:
     for seed in range(1000):
         rng = Random(seed)
-        before = random_ring(rng)
-        after = random_ring(rng)
-        planned = {}
-        for start, end, source, target in transfers(before, after):
-            for offset in range((end - start) % 20 or 20):
-                planned[(end - offset) % 20] = (source, target)
+        assert list(exact_transfers(rng)) == []
+        ring = ring_of(random_tokens(rng))
         for position in range(20):
-            old = clockwise(before, position)
-            new = clockwise(after, position)
-            assert before.owner_at(position) == old[0]
-            assert before.preference_list(position, len(old)) == old
-            expected = (old[0], new[0]) if old[0] != new[0] else None
-            assert planned.get(position) == expected
+            nodes = clockwise(ring, position)
+            assert ring.owner_at(position) == nodes[0]
+            assert ring.preference_list(position, len(nodes)) == nodes
 
 
 def test_removing_a_node_keeps_a_colliding_token() -> None:

@@ -1,12 +1,15 @@
-"""The minimal ring as a ``Placement``, so that the same properties can check it."""
+"""Checks of the minimal ring on random clusters and tokens."""
 
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from inspect import unwrap
 from random import Random
+from types import FunctionType
 from typing import Any
 
-from lessons.minimal.hash_ring import Ring, stable_hash
+from lessons.check import input_sweep, invariant
+from lessons.minimal.hash_ring import Ring, stable_hash, transfers
 from lessons.partitioning.hash_ring.hashing import Key, bytes_of
 from lessons.partitioning.hash_ring.placement import Member, Placement
 from lessons.partitioning.hash_ring.study.checks import invariants
@@ -18,14 +21,15 @@ class MinimalPlacement(Placement):
     def __init__(
         self,
         nodes: Iterable[str | Member],
-        vnodes: int = 160,
+        vnodes: int | None = None,
         design: type[Ring] = Ring,
     ) -> None:
         super().__init__(nodes)
         self.vnodes = vnodes
         self.ring = design()
+        options = {} if vnodes is None else {"vnodes": vnodes}
         for member in self.members.values():
-            self.ring.add_node(member.name, vnodes, member.weight)
+            self.ring.add_node(member.name, weight=member.weight, **options)
 
     def _options(self) -> dict[str, Any]:
         return {"vnodes": self.vnodes, "design": type(self.ring)}
@@ -47,21 +51,122 @@ class MinimalPlacement(Placement):
         return len(self.ring.tokens).bit_length()
 
 
-def violations(build: Callable[[list[Member]], Placement], seed: int) -> list[str]:
-    """Check the four core properties on a random cluster, and describe any failures."""
-    rng = Random(seed)
+Build = Callable[[list[Member]], Placement]
+KEYS = [f"user:{number}" for number in range(1000)]
+POSITIONS = range(20)  # So few that tokens often collide.
+
+
+def random_members(rng: Random) -> list[Member]:
+    """Return three to six nodes with random names and weights."""
     numbers = rng.sample(range(10_000), rng.randint(3, 6))
-    members = [Member(f"n{number}", rng.choice([1, 2])) for number in numbers]
-    keys = [f"{seed}:{number}" for number in range(500)]
-    placement = build(members)
-    reordered = build(members[::-1])
-    node = rng.choice(members).name
-    results = [
-        invariants.deterministic(placement.owners(keys), reordered.owners(keys), keys),
-        invariants.monotone(placement, placement.with_node("new"), keys),
-        invariants.monotone(placement, placement.without(node), keys),
-        invariants.monotone(placement, placement.with_weight(node, 1.5), keys),
-        invariants.balanced(placement, keys, max_load=2),
-        invariants.distinct_replicas(placement, keys, 3),
-    ]
-    return [result for result in results if result]
+    return [Member(f"n{number}", rng.choice([1, 2])) for number in numbers]
+
+
+def weights(placement: Placement) -> str:
+    """Describe a cluster."""
+    found = {name: member.weight for name, member in placement.members.items()}
+    return f"the weights {found}"
+
+
+@invariant("All processes with the same membership list agree on every key's owner.")
+def deterministic(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
+    """Vary the order in which nodes join, and the seed of Python's own ``hash``."""
+    members = random_members(rng)
+    keys = rng.sample(KEYS, 100)
+    one, other = build(members), build(members[::-1])
+    if found := invariants.deterministic(one.owners(keys), other.owners(keys), keys):
+        yield f"with {weights(one)}, added in opposite orders, {found}"
+    # A browser cannot start a second process, so give a copy another built-in hash.
+    here = unwrap(stable_hash)
+    names = {**here.__globals__, "hash": lambda value: hash((value, "salt"))}
+    elsewhere = FunctionType(here.__code__, names, argdefs=here.__defaults__)
+    if elsewhere(keys[0]) != here(keys[0]):
+        yield f"stable_hash({keys[0]!r}) differs from one process to the next"
+
+
+@invariant("A key never moves between two unchanged nodes.")
+def monotone(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
+    """Let a node join, leave or change its weight."""
+    before = build(random_members(rng))
+    node = rng.choice(list(before.members))
+    joined = before.with_node("new")
+    for after in (joined, before.without(node), before.with_weight(node, 1.5)):
+        if found := invariants.monotone(before, after, rng.sample(KEYS, 200)):
+            yield f"from {weights(before)} to {weights(after)}, {found}"
+
+
+@invariant("No node owns more than twice its fair share of the keys.")
+def balanced(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
+    """Include a large node, so that ignoring the weights overloads the others."""
+    placement = build([*random_members(rng), Member("large", 6)])
+    if found := invariants.balanced(placement, KEYS, max_load=2):
+        yield f"with {weights(placement)}, {found}"
+
+
+@invariant("The replicas of a key are on different nodes.")
+def distinct_replicas(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
+    """Ask for three replicas, which may take every node."""
+    placement = build(random_members(rng))
+    if found := invariants.distinct_replicas(placement, rng.sample(KEYS, 200), 3):
+        yield f"with {weights(placement)}, {found}"
+
+
+def violations(build: Build, seed: int) -> list[str]:
+    """Check the four core properties on a random cluster, and describe any failures."""
+    return [found for check in PROPERTIES for found in check(Random(seed), build)]
+
+
+def random_tokens(rng: Random) -> list[tuple[int, str]]:
+    """Return the positions and nodes of a few tokens."""
+    nodes = rng.choices("ABCD", k=rng.randint(1, 5))
+    return [(rng.choice(POSITIONS), node) for node in nodes]
+
+
+def ring_of(tokens: Iterable[tuple[int, str]]) -> Ring:
+    """Add tokens to an empty ring, in this order."""
+    ring = Ring()
+    for position, node in tokens:
+        ring.add_token(position, node)
+    return ring
+
+
+@invariant("Lookups depend only on the tokens, and not on earlier joins and leaves.")
+def history_independent(rng: Random) -> Iterator[str]:
+    """Compare two clients, of which only one has seen node E come and go."""
+    tokens = random_tokens(rng)
+    history = [*((at, "E") for at in rng.sample(POSITIONS, 2)), *reversed(tokens)]
+    one, other = ring_of(tokens), ring_of(history)
+    other.remove_node("E")
+    count = len({node for _, node in tokens})
+    for at in POSITIONS:
+        first, second = (ring.preference_list(at, count) for ring in (one, other))
+        if first != second:
+            yield (
+                f"position {at} is on {first} after adding {tokens}, but on {second} "
+                f"after adding {history} and removing E"
+            )
+
+
+@invariant("A transfer plan moves exactly the positions whose owner changes.")
+def exact_transfers(rng: Random) -> Iterator[str]:
+    """Follow the plan between two small rings, position by position."""
+    old, new = sorted(random_tokens(rng)), sorted(random_tokens(rng))
+    before, after = ring_of(old), ring_of(new)
+    planned = {}
+    size = len(POSITIONS)
+    for move in transfers(before, after):
+        for offset in range((move.end - move.start) % size or size):
+            planned[(move.end - offset) % size] = f"from {move.source} to {move.target}"
+    for at in POSITIONS:
+        source, target = before.owner_at(at), after.owner_at(at)
+        needed = f"from {source} to {target}" if source != target else "nowhere"
+        if (found := planned.get(at, "nowhere")) != needed:
+            yield (
+                f"when the tokens {old} become {new}, position {at} should move "
+                f"{needed}, but the plan moves it {found}"
+            )
+
+
+PROPERTIES = (deterministic, monotone, balanced, distinct_replicas)
+CLUSTER_SWEEP = input_sweep(*PROPERTIES)
+TOKEN_SWEEP = input_sweep(history_independent, exact_transfers)

@@ -10,6 +10,7 @@ from lessons.check import invariant
 from lessons.node import Client, Node, message
 from lessons.partitioning.hash_ring.jump_hash import Modulo
 from lessons.partitioning.hash_ring.placement import Placement
+from lessons.partitioning.hash_ring.study import minimal_checks
 from lessons.sim import Simulation, State
 
 
@@ -163,3 +164,11 @@ def cache_run(
         keys=keys,
     )
     return sim
+
+
+#: The sweeps that ``lessons sweep partitioning/hash_ring`` runs.
+SWEEPS = {
+    "minimal": minimal_checks.CLUSTER_SWEEP,
+    "minimal_tokens": minimal_checks.TOKEN_SWEEP,
+}
+LISTING_SWEEPS = {"minimal": 100, "minimal_tokens": 500}
