@@ -2,7 +2,10 @@
 
 from __future__ import annotations
 
-from lessons.check import linearizable, models, with_mixin
+from contextlib import suppress
+from random import Random
+
+from lessons.check import invariant, linearizable, models, with_mixin
 from lessons.minimal.sharding import (
     ConfigManager,
     Record,
@@ -10,6 +13,7 @@ from lessons.minimal.sharding import (
     Shard,
     StoreClient,
     find_shard,
+    position,
     start_move,
 )
 from lessons.node import Client, TimedOut, message
@@ -24,9 +28,9 @@ from lessons.sim import (
     Uniform,
     script,
 )
-from lessons.trace.history import Operation
+from lessons.trace.decode import Decoder
+from lessons.trace.history import Operation, history
 
-CART = "Alice's cart"  # In shard B.
 SHARDS = {
     "A": Shard("A", 0, 64, "s1"),
     "B": Shard("B", 64, 128, "s1"),
@@ -38,6 +42,19 @@ WRITE_DURING_COPY = (
     "0.01 alice write milk; 0.1 operator move s2; 0.143 alice write milk+eggs; "
     "0.3 bob read"
 )
+
+
+def key_in(shard: str, name: str) -> str:
+    """Return ``name``, with a number if that is needed to put it in this shard."""
+    for key in (name, *(f"{name} {number}" for number in range(100))):
+        # This runs on import. A run reports a broken listing better than we could.
+        with suppress(Exception):
+            if find_shard(SHARDS, key).name == shard:
+                return key
+    return name
+
+
+CART = key_in("B", "Alice's cart")
 
 
 @message
@@ -146,12 +163,58 @@ class BusyOperator(Operator):
             await self.sleep(self.rng.uniform(0.05, 0.15))
 
 
+class RacingOperator(Operator):
+    """Makes competing requests to move the cart's shard among three servers."""
+
+    async def session(self) -> None:
+        """Do not wait for one request before making the next."""
+        for _ in range(6):
+            for target in self.rng.sample((*SERVERS, "s3"), 2):
+                self.spawn(start_move(self, "B", target))
+            await self.sleep(self.rng.uniform(0.0, 0.3))
+
+
+@invariant("In every map, each position belongs to exactly one shard.")
+def FullCoverage(rng: Random) -> str | None:
+    """Look a key up in maps that have a boundary on either side of it."""
+    key = f"key {rng.randrange(1000)}"
+    for end in (position(key) % 256, position(key) % 256 + 1):
+        shards = {"A": Shard("A", 0, end, "s1"), "B": Shard("B", end, 256, "s2")}
+        try:
+            find_shard(shards, key)
+        except StopIteration:
+            return f"position {position(key)} is in no shard if 256 are split at {end}"
+    return None
+
+
+@invariant("Each epoch of a shard has exactly one entry.")
+class OneEntryPerEpoch:
+    """Remembers the entries of shard B that the manager and the servers have held."""
+
+    def __init__(self) -> None:
+        self.entries: dict[int, Shard] = {}
+
+    def __call__(self, state: State) -> str | None:
+        held = {node.name: node.shards["B"] for node in state.watching("shards")}
+        held |= {node.name: node.known for node in state.watching("known")}
+        for name, entry in held.items():
+            if self.entries.setdefault(entry.epoch, entry) != entry:
+                return f"{name} has a second, different entry for epoch {entry.epoch}"
+        return None
+
+
 class HistoryInvariant:
     """An invariant that depends on what the clients asked and were told."""
 
     def __init__(self, sim: Simulation) -> None:
         self.sim = sim
         self.steps: list[int] = []
+        self.decoder = Decoder()
+
+    def history(self) -> tuple[Operation, ...]:
+        """Return the operations so far, without decoding the whole trace again."""
+        self.decoder.follow(self.sim.world.kernel.log)
+        return history(self.decoder.events)
 
     def has_news(self, state: State) -> bool:
         """Return whether an operation has begun or ended since the last check."""
@@ -170,7 +233,7 @@ class Linearizable(HistoryInvariant):
         """Return an explanation if the history is not linearizable."""
         if not self.has_news(state):
             return None
-        history = self.sim.trace.history()
+        history = self.history()
         has_read = any(op.name == "get" and op.outcome == "ok" for op in history)
         if not has_read or linearizable(history, models.KeyValue()):
             return None
@@ -203,7 +266,7 @@ class NoLostWrites(HistoryInvariant):
     def __call__(self, state: State) -> str | None:
         """Return an explanation if a primary holds an overwritten value."""
         if self.has_news(state):
-            writes = [op for op in self.sim.trace.history() if op.name == "put"]
+            writes = [op for op in self.history() if op.name == "put"]
             for key in dict.fromkeys(write.args[0] for write in writes):
                 self.stale[key] = overwritten([w for w in writes if w.args[0] == key])
         values = {server.name: server.values for server in state.watching("values")}
@@ -264,14 +327,16 @@ def unnoticed_cutover(design: type[Server] = Server) -> Simulation:
     return sim
 
 
-def busy_store(seed: int, design: type[Server] = Server) -> Simulation:
+def busy_store(
+    seed: int, design: type[Server] = Server, operator: type[Operator] = BusyOperator
+) -> Simulation:
     """Three clients use a moving shard, with 10% message loss and random crashes."""
     sim = Simulation(seed, network=Link(Uniform(0.001, 0.03), loss=0.1))
-    sim.set_invariants([NoLostWrites(sim)])
+    sim.set_invariants([NoLostWrites(sim), OneEntryPerEpoch])
     sim.add("config", WatchedManager, initial=SHARDS)
     sim.add(SERVERS, with_mixin(design, WatchedServer), initial=SHARDS)
     sim.add(("alice", "bob", "carol"), BusyShopper)
-    sim.add("operator", BusyOperator)
+    sim.add("operator", operator)
     sim.inject_random_faults(Nemesis(("crash",), every=0.5, duration=0.05), until=1.5)
     return sim
 
@@ -283,4 +348,12 @@ def broken_links(seed: int) -> Simulation:
     sim.at(0.0).set_link(loss=0.0, latency=LogNormal(0.005, 1.5))
     nemesis = Nemesis(("one_way", "partition"), every=0.3, duration=0.3)
     sim.inject_random_faults(nemesis, until=1.5)
+    return sim
+
+
+def racing_moves(seed: int) -> Simulation:
+    """Like ``busy_store``, but moves compete, and have a third server to choose."""
+    sim = busy_store(seed, operator=RacingOperator)
+    sim.add("s3", WatchedServer, initial=SHARDS)
+    sim.at(0.0).set_link(loss=0.05, latency=LogNormal(0.005, 1.0))
     return sim

@@ -5,7 +5,7 @@ from __future__ import annotations
 from typing import Any
 
 from lessons.minimal import sharding as minimal
-from lessons.partitioning.sharding.study.minimal_scenarios import CART, SERVERS
+from lessons.partitioning.sharding.study.minimal_scenarios import CART
 from lessons.trace import Changed, Fired, Invoked, Returned
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -30,6 +30,8 @@ def items(value: str | None) -> list[str]:
 def acknowledged(moment: Moment) -> list[str]:
     """Return the items of the latest acknowledged write."""
     for operation in reversed(moment.operations):
+        if operation.args[0] != CART:
+            continue
         if operation.name == "put" and operation.outcome == "ok":
             return items(operation.args[1])
     return []
@@ -75,7 +77,7 @@ def client(moment: Moment, name: str) -> Box:
         status = Chip(f"saved {operation.args[1]}", tone="ok")
     else:
         stale = moment.violation and items(operation.value) != acknowledged(moment)
-        tone = "failed" if stale else "ok"
+        tone = "failed" if stale and operation.args[0] == CART else "ok"
         status = Chip(f"read {operation.value or 'nothing'}", tone=tone)
     return Box(name.title(), status, node=name)
 
@@ -87,10 +89,17 @@ def draw(moment: Moment) -> Content:
     phase = f"migrating to {shard.joining}" if shard.joining else "not migrating"
     manager = Box("Shard map", [entry, Text(phase, tone="muted")], node="config")
     top = Row([Box("Operator", node="operator"), manager], gap=40)
-    servers = [server(moment, name, shard) for name in SERVERS]
-    clients = [client(moment, name) for name in ("alice", "bob")]
+    servers = [
+        server(moment, each.name, shard)
+        for each in moment.servers
+        if each.name != "config"
+    ]
+    clients = [
+        client(moment, each.name) for each in moment.clients if each.name != "operator"
+    ]
+    gap = 170 if len(clients) <= 2 else 70
     rows = Responsive(
-        Column([top, Row(servers, gap=170), Row(clients, gap=170)], gap=50),
+        Column([top, Row(servers, gap=gap), Row(clients, gap=gap)], gap=50),
         Column([top, Row(servers, gap=16), Row(clients, gap=16)], gap=56),
     )
     return [rows, Arrow("config", shard.primary, "primary", tone="muted")]

@@ -21,6 +21,7 @@ from lessons.partitioning.sharding import (
     place,
 )
 from lessons.partitioning.sharding.study.checks.workload import WorkloadClient
+from lessons.partitioning.sharding.study.minimal_scenarios import key_in
 from lessons.sim import Simulation
 
 PATIENCE = 10.0  # Virtual seconds, which allow for retries after lost messages.
@@ -46,7 +47,7 @@ def names_of(sim: Simulation, base: type) -> list[str]:
 
 
 def MinimalMigrationsFinish(sim: Simulation) -> str | None:
-    """Check that the migration of shard B ends, and that another reaches its target.
+    """The migration of shard B ends, and another reaches its target.
 
     Without the second condition, a server could pass by cancelling every migration.
     """
@@ -68,9 +69,8 @@ def MinimalMigrationsFinish(sim: Simulation) -> str | None:
 
 
 def MinimalRequestsAreAnswered(sim: Simulation) -> Iterator[str]:
-    """Check that every client can write and read in the shard that has moved."""
-    shards = sim.state["config"].shards
-    key = next(k for k in PROBE_KEYS if minimal.find_shard(shards, k).name == "B")
+    """Every client can write and read in the shard that has moved."""
+    key = key_in("B", "probe")
 
     async def write_and_read(name: str) -> bool:
         client = cast(minimal.StoreClient, sim.node(name))

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from lessons.check import Succeeds, Sweep
+from lessons.check import Succeeds, Sweep, input_sweep
 from lessons.partitioning.hash_ring import Member
 from lessons.partitioning.sharding import (
     Shard,
@@ -168,6 +168,16 @@ SWEEPS = {
         minimal_scenarios.broken_links, 3.0, MINIMAL_CHECKS, aimed=True
     ),
     "inputs": INPUT_SWEEP,
+    "minimal_races": Sweep(
+        minimal_scenarios.racing_moves, 4.0, MINIMAL_CHECKS, aimed=True
+    ),
+    "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
+}
+LISTING_SWEEPS = {
+    "minimal_inputs": 10,
+    "minimal_races": 25,
+    "minimal": 25,
+    "minimal_links": 15,
 }
 
 

@@ -1,6 +1,5 @@
 """The minimal store, with two messages of each migration left to the reader."""
 
-from itertools import count
 from typing import Any, NamedTuple
 
 from lessons.check import with_mixin
@@ -12,7 +11,6 @@ from lessons.minimal.sharding import (
     Request,
     Server,
     Shard,
-    find_shard,
     start_move,
 )
 from lessons.partitioning.sharding.study.minimal_scenarios import (
@@ -20,16 +18,11 @@ from lessons.partitioning.sharding.study.minimal_scenarios import (
     Linearizable,
     NoLostWrites,
     cluster,
+    key_in,
 )
 from lessons.trace import Sent
 
-
-def _key_in(shard: str) -> str:
-    keys = (f"key {number}" for number in count())
-    return next(key for key in keys if find_shard(SHARDS, key).name == shard)
-
-
-KEYS = {shard: _key_in(shard) for shard in SHARDS}
+KEYS = {shard: key_in(shard, "key") for shard in SHARDS}
 OTHER = {"s1": "s2", "s2": "s1"}
 
 
