@@ -1,0 +1,85 @@
+"""The checks of the first chapters notice a mistake in each part of their listings."""
+
+import pytest
+
+from lessons.chapters import declaration
+from lessons.check import sweep
+from tests.edits import edited, report_on
+
+pytestmark = pytest.mark.extended
+
+#: For each chapter: a definition, its old and new text, and the check that notices.
+MISTAKES = {
+    "foundations/simulation": [
+        ("EventQueue", "self.now + delay", "delay + self.now * 2", "EventsRunInOrder"),
+        ("Disk", "deepcopy(value)", "value", "DiskKeepsWrites"),
+        ("Simulator.fire", " is process", "", "TimersEndInCrashes"),
+        ("Simulator", "Random(seed)", "Random()", "Determinism"),
+        ("AtMostOnce", "<= begun", "< begun", "NoFailingSeed"),
+        ("Simulator", "if to in", "if to == 'counter' in", "ScenarioCompletes"),
+        ("Simulator.crash", "self.disks[name].crash()", "pass", "SweepsFindBugs"),
+    ],
+    "foundations/system_models": [
+        ("Account", "self.replies[request_id]", "self.balance", "RepliesMatchBalance"),
+        ("ReliableLink", "received.add", "received.discard", "BroadcastIntegrity"),
+    ],
+    "foundations/clocks": [
+        (
+            "estimate_offset",
+            "- at_least) / 2",
+            "- at_least) / 4",
+            "TimeWithinErrorBound",
+        ),
+        ("ChatNode", "timestamp, post.author", "timestamp", "WindowsAgree"),
+        ("ChatNode.on_post", "+= (post,)", "+= ()", "PostsAreShown"),
+        ("HybridClock", "(self.wall_clock(), 0)", "(0, 0)", "CloseToWallClock"),
+        ("HybridClock", "return self.tick()", "return self.latest", "ClockCondition"),
+        ("Branch.on_marker", "self.ask_snapshot()", "pass", "SnapshotCompletes"),
+    ],
+    "foundations/failure_detection": [
+        ("SwimNode.probe", "any(acks)", "any([])", "ProbesSucceed"),
+        ("SwimNode.piggyback", "*names, recipient,", "*names,", "ViewsConverge"),
+    ],
+    "foundations/merkle_trees": [
+        ("root_from_path", "index < k", "index <= k", "ProofsVerify"),
+        ("verify_inclusion", "0 <= index", "index", "ForgedProofsRejected"),
+        ("BucketTree.put", "node >= 1", "node > 1", "TreeMatchesStore"),
+        ("Replica", "theirs[n] != self.tree.hashes[n]", "True", "OnlyDifferences"),
+    ],
+    "partitioning/hash_ring": [
+        ("stable_hash", "text.encode()", "b'%d' % hash(text)", "deterministic"),
+        ("Ring.add_node", "vnodes * weight", "vnodes", "balanced"),
+        ("Ring.add_node", "= 160", "= 1", "balanced"),
+        ("Ring.add_node", "#{number}", "#{number}#{weight}", "monotone"),
+        ("Ring.remove_node", "token.node != node", "True", "history_independent"),
+    ],
+    "partitioning/sharding": [
+        ("find_shard", "s.start <=", "s.start <", "FullCoverage"),
+        ("start_move", "reply.shards[name]", "new", "OneEntryPerEpoch"),
+    ],
+}
+
+
+@pytest.mark.parametrize(
+    ("chapter", "definition", "old", "new", "check"),
+    [(chapter, *edit) for chapter, edits in MISTAKES.items() for edit in edits],
+)
+def test_a_mistake_is_noticed(chapter, definition, old, new, check):
+    report = report_on(chapter, definition, old, new)
+    assert report.name == check, report
+
+
+@pytest.mark.parametrize(
+    ("chapter", "definition", "old", "new"),
+    [
+        ("foundations/clocks", "Branch", "= 100", "= 50"),
+        ("foundations/merkle_trees", "sha256", "hashlib.sha256", "hashlib.blake2s"),
+        ("partitioning/hash_ring", "stable_hash", "digest[:8]", "digest[:4]"),
+        ("partitioning/sharding", "position", ">> 56", "% 256"),
+    ],
+)
+def test_the_checks_follow_the_listings_own_choices(chapter, definition, old, new):
+    with edited(chapter, definition, old, new):
+        sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")
+        for name in declaration(chapter, "checks.scenarios", "LISTING_SWEEPS"):
+            assert sweep(sweeps[name], range(2)).holds, name
