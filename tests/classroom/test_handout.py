@@ -101,7 +101,7 @@ def test_an_existing_handout_is_not_overwritten(course: Path) -> None:
     assert path.read_text() == "edited"
 
 
-def nbgrader(*arguments: str, cwd: Path = Path()) -> None:
+def nbgrader(*arguments: str, cwd: Path = Path(), status: int = 0) -> None:
     """Run ``python -m nbgrader``, without spending seconds on imports each time."""
     context = multiprocessing.get_context("forkserver")
     context.set_forkserver_preload(["nbgrader.apps.nbgraderapp"])
@@ -113,7 +113,7 @@ def nbgrader(*arguments: str, cwd: Path = Path()) -> None:
         patch.setattr(sys, "argv", ["nbgrader", *arguments])
         child.start()
     child.join()
-    assert child.exitcode == 0, arguments
+    assert child.exitcode == status, arguments
 
 
 def answered(notebook: str, levels: str, maximum: str) -> str:
@@ -229,3 +229,50 @@ def assert_feedback_keeps_the_secrets(course: Path) -> None:
     assert "negative numbers are handled" in pages["wrong"]
     for secret in (SEED, "largest(", str(course), str(ROOT)):
         assert [student for student in pages if secret in pages[student]] == [], secret
+
+
+def disturbed(notebook: str, change: str) -> str:
+    """Do something to every test cell of a submission."""
+    parsed = json.loads(notebook)
+    cells = parsed["cells"]
+    for test in [c for c in cells if c["metadata"].get("nbgrader", {}).get("grade")]:
+        match change:
+            case "copied":
+                cells.append(test | {"id": f"copy-of-{test['id']}"})
+            case "deleted":
+                cells.remove(test)
+            case "reordered":
+                cells.insert(0, cells.pop(cells.index(test)))
+            case "retyped":
+                test["cell_type"] = "markdown"
+                del test["outputs"], test["execution_count"]
+            case "tagged":
+                test["metadata"]["tags"] = ["skip-execution", "raises-exception", ""]
+            case "forged":
+                forged = {"points": 9, "locked": False, "schema_version": 99}
+                test["metadata"]["nbgrader"] |= forged
+            case "broken":
+                return notebook[:100]
+    return json.dumps(parsed)
+
+
+@pytest.mark.skipif(os.name == "nt", reason="the helper forks")
+def test_disturbed_cells_neither_earn_marks_nor_stop_the_grading(course: Path) -> None:
+    if find_spec("nbgrader") is None:
+        pytest.skip("nbgrader is not installed")
+    configure(course, course)
+    write_the_guides_handouts(course)
+    follow_guide("generate_assignment")
+    released = (course / "release/week1/quorums.ipynb").read_text()
+    released = released.replace('"check(', '"# check(')  # They would only take time.
+    one_point = answered(released, "", "maximum = max")
+    expected = dict.fromkeys(["copied", "forged", "retyped", "tagged"], 1)
+    expected |= dict.fromkeys(["broken", "deleted", "reordered"], 0)
+    for change in expected:
+        folder = course / "submitted" / change / "week1"
+        folder.mkdir(parents=True)
+        (folder / "quorums.ipynb").write_text(disturbed(one_point, change))
+    nbgrader("autograde", "week1", status=1)  # It reports the broken file at the end.
+    follow_guide("export")
+    rows = csv.DictReader((course / "grades.csv").read_text().splitlines())
+    assert {row["student_id"]: float(row["score"]) for row in rows} == expected

@@ -291,16 +291,19 @@ def test_grading_a_class(tmp_path: Path, capfd: Capture) -> None:
 
 @pytest.mark.extended
 @pytest.mark.parametrize("mistake", ["return", "1 / 0"])
-def test_a_random_run_is_replayed_without_its_seed(
-    tmp_path: Path, mistake: str
+@pytest.mark.parametrize("is_public", [True, False])
+def test_public_and_secret_seeds_are_graded_and_only_public_ones_shown(
+    tmp_path: Path, mistake: str, is_public: bool
 ) -> None:
+    condition = f"amount == 9 and (self._host._world.seed < 1000) == {is_public}"
     line = "mine = (count"
-    changes = {line: f"if amount == 9: {mistake}\n        {line}"}
+    changes = {line: f"if {condition}: {mistake}\n        {line}"}
     (tmp_path / "solution.py").write_text(changed_reference("crdt", changes))
     _, feedback, replay = grade_stage(
         Folder(tmp_path, "crdt"), 1, int(SECRET), Limits()
     )
     assert "unreliable network" in feedback and "lesson-player" in replay
+    assert ("check --stage 1 --seed" in feedback) == is_public
     for secret in (SECRET[:-3], str(tmp_path)):
         assert secret not in feedback + replay
 

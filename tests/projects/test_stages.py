@@ -139,7 +139,22 @@ def test_a_classic_mistake_is_caught(
     solution = load(name, changed_reference(name, mistake.changes), tmp_path)
     seeds = [*range(mistake.seed, stage.seeds), *range(mistake.seed)]
     failures = (first_failure(stage, solution, [seed]) for seed in seeds)
-    assert any(each and each.name == mistake.caught_by for each in failures)
+    failed = next(each for each in failures if each and each.name == mistake.caught_by)
+    if LONG or mistake is declared(name).MISTAKES[0]:  # Shrinking is slow.
+        small = shrunk(failed, solution)
+        assert small.repeatable and small.name == failed.name
+
+
+@pytest.mark.extended
+def test_a_shortened_run_need_not_terminate(tmp_path: Path) -> None:
+    in_order = "next(votes[change.participant]) for change in changes"
+    changes = {in_order: "n for bank in sorted(votes) for n in votes[bank]"}
+    solution = load("commit", changed_second("commit", changes), tmp_path)
+    failed = first_failure(find("commit").stages[0], solution, range(30))
+    assert failed is not None
+    small = shrunk(failed, solution)
+    assert small.name == failed.name == "StrictSerializability"
+    assert 0 < len(small.trace or ()) < len(failed.trace or ())
 
 
 @pytest.mark.parametrize(("name", "bug"), list(planted()))
@@ -151,7 +166,8 @@ def test_a_planted_bug_is_named_and_drawn_by_its_stage(
     solution = load(name, changed_second(name, bug.changes), tmp_path)
     failed = stage_failure(project, bug.stage, solution, range(stage.seeds))
     assert failed is not None
-    if failed.case is None:  # Shrinking a random run is slow, and keeps its name.
+    assert failed.name == bug.caught_by
+    if failed.case is None or LONG:  # Shrinking a random run is slow.
         failed = shrunk(failed, solution)
     assert f" {bug.caught_by}. " in report(failed, bug.stage)
     assert page(failed, project, bug.stage)

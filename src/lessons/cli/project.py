@@ -211,7 +211,7 @@ def grade(
     points: Annotated[
         str, Option(help="Each stage's points, such as 2,3,5; by default 1 each.")
     ] = "",
-    seed: Annotated[int, Option(min=0, help="The first seed.")] = 0,
+    seed: Annotated[int, Option(min=0, help="The first secret seed.")] = 0,
     timeout: Annotated[float, Option(min=1, help="Seconds for each stage.")] = 300,
     memory: Annotated[int, Option(min=256, help="Megabytes, on Linux.")] = 2048,
     jobs: Annotated[int | None, Option(min=1, help="By default, all cores.")] = None,

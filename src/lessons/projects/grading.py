@@ -73,7 +73,7 @@ def grade_stage(folder: Folder, number: int, seed: int, limits: Limits) -> Resul
     Args:
         folder: The submission. Its recorded progress is neither read nor changed.
         number: The stage, counted from 1.
-        seed: The seed of the first random run.
+        seed: The first secret seed. The seeds that students use are tried before it.
         limits: When to stop the submission.
     """
     context = multiprocessing.get_context("spawn")
@@ -134,18 +134,20 @@ def _result(folder: Folder, number: int, seed: int) -> Result:
     except ProjectError as error:
         return Result("not loaded", str(error))
     project = folder.project
-    seeds = range(seed, seed + project.stages[number - 1].seeds)
+    public = range(project.stages[number - 1].seeds)
+    seeds = dict.fromkeys([*public, *range(seed, seed + len(public))])
     failure = stage_failure(project, number, solution, seeds)
     if failure is None:
         return Result(PASSED)
     failure = shrunk(failure, solution)
-    # The simulator adds the seed to the traceback of an exception.
-    traceback = re.sub(r"seed \d+", "a hidden seed", failure.traceback)
-    failure = replace(failure, traceback=traceback)
+    is_secret = failure.case is not None and failure.case.seed not in public
+    if is_secret:  # The simulator adds the seed to the traceback of an exception.
+        traceback = re.sub(r"seed \d+", "a hidden seed", failure.traceback)
+        failure = replace(failure, traceback=traceback)
     return Result(
         f"failed: {failure.name}",
-        report(failure, number, secret_seed=True),
-        page(failure, project, number, secret_seed=True) or "",
+        report(failure, number, secret_seed=is_secret),
+        page(failure, project, number, secret_seed=is_secret) or "",
     )
 
 

@@ -191,16 +191,17 @@ def _describe(
 
 
 def _shorter(failure: Failure, trial: Trial, solution: ModuleType) -> Failure:
-    """Remove the steps of a sequence without which it still fails."""
+    """Remove the steps of a sequence without which it still breaks the same rule."""
     failures = [failure]
 
     def fails(steps: Sequence[Step]) -> bool:
         found = failing_trial([replace(trial, steps=tuple(steps))], solution)
-        if found is not None:
-            failures.append(found)
         if found and found.name in NOT_SHRUNK:
             raise ShrinkingTooSlow
-        return found is not None
+        if found is None or found.name != failure.name:
+            return False
+        failures.append(found)
+        return True
 
     with suppress(ShrinkingTooSlow):
         ddmin(trial.steps, fails)

@@ -274,6 +274,18 @@ PLANTED = [
 #: Changes to the reference that only unusual sequences or data expose.
 SUBTLE = [
     Mistake(
+        "does not relay a change of only the context",
+        5,
+        "NoTombstones",
+        {
+            "joined = self.state.join(delta)": (
+                "joined = self.state.join(delta); old = self.state\n"
+                "        if (joined.counts, joined.entries) == "
+                "(old.counts, old.entries): self.state = joined"
+            )
+        },
+    ),
+    Mistake(
         "syncs only visible changes",
         4,
         "NoLostEdits",

@@ -494,4 +494,16 @@ PLANTED = [
         "RefuseOlderTerms",
         {"follows(snapshot.term)": "follows(max(snapshot.term, self.term))"},
     ),
+    *(
+        Mistake(
+            f"saves {kind} snapshot without its vote",
+            5,
+            "SnapshotsKeepTheVote",
+            {line: f'{line}; self.disk.put("vote", (self.term, None))'},
+        )
+        for kind, line in [
+            ("a received", "self.state = snapshot.state"),
+            ("its own", "self.state = self.machine.snapshot()"),
+        ]
+    ),
 ]

@@ -139,7 +139,22 @@ def churn(seed: int, solution: ModuleType) -> Simulation:
     """Three devices add and remove 600 different elements."""
     bed = _devices(seed, solution, MESH)
     for number, time in enumerate(bed.times(20, 0.1, CALM)):
-        bed.ask(time, bed.rng.choice(bed.servers), "churn", str(number), 30)
+        name = bed.rng.choice(bed.servers)
+        bed.ask(time, name, "churn", str(number), 30, "add", "remove")
+    bed.ask(END - 0.1, ADVERSARY, "measure_disks")
+    return _read_all(bed, END - 0.1, "elements")
+
+
+def relayed_churn(seed: int, solution: ModuleType) -> Simulation:
+    """One end of a chain adds 600 elements, and removes them at once or 0.5 s later."""
+    bed = _devices(seed, solution, CHAIN)
+    name = bed.rng.choice(["d1", "d4"])
+    for number in range(10):
+        # An immediate removal reaches the others as a change of only the context.
+        time = 0.1 + 0.37 * number
+        bed.ask(time, name, "churn", str(number), 60, "add")
+        removal = time + bed.rng.choice([0.001, 0.5])
+        bed.ask(removal, name, "churn", str(number), 60, "remove")
     bed.ask(END - 0.1, ADVERSARY, "measure_disks")
     return _read_all(bed, END - 0.1, "elements")
 
@@ -213,8 +228,9 @@ PROJECT = Project(
                 Scenario(churn, END, (*COMPLETE, properties.NoTombstones)),
                 Scenario(offline_conflicts, END, ADD_WINS),
                 Scenario(crashing, END, COMPLETE),
+                Scenario(relayed_churn, END, (*COMPLETE, properties.NoTombstones)),
             ],
-            seeds=30,
+            seeds=40,
             rules=[rules.ExactContexts],
         ),
         Stage(

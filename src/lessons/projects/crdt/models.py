@@ -71,6 +71,9 @@ class Meetings(Model, DeviceScript):
             if (sorted(shown) if method == "text" else shown) != value:
                 self.show_all(method)
                 violation = f"{name} has {show(shown)} instead of {show(value)}"
+                if method == "text":
+                    violation = f"{name} has {show(shown)}, but should have the "
+                    violation += f"characters {show(''.join(value))}"
                 ensure(rule, False, violation)
 
     def change_counter(self) -> None:

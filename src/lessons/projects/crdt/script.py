@@ -64,10 +64,10 @@ class User(Node):
             args = [index, "."] if method == "insert" else [f"{self.name}{index:.>60}"]
             getattr(self, method)(*args)
 
-    def ask_churn(self, prefix: str, number: int) -> None:
-        """Add elements and remove them again, without recording each edit."""
+    def ask_churn(self, prefix: str, number: int, *methods: str) -> None:
+        """Call the methods on each of many elements, without recording the edits."""
         for index in range(number):
-            for method in ("add", "remove"):
+            for method in methods:
                 getattr(self, method)(f"{prefix}.{index}")
 
     def ask_read(self, method: str) -> None:

@@ -275,6 +275,7 @@ PROJECT = Project(
                 Scenario(crashes_with_snapshots, END, COMPLETE),
             ],
             seeds=50,
+            rules=[rules.SnapshotsKeepTheVote],
         ),
     ],
     script=RaftScript,

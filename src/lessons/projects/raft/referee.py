@@ -200,7 +200,7 @@ class Referee:
         self.logs = remaining
 
     def blame(self, rule: str = "") -> str:
-        """Name the broken rule. After shrinking, only necessary causes remain."""
+        """Name the broken rule, from what has happened to the log."""
         snapshots = ("SnapshotsLoseNothing", "SnapshotStandsForEntries")
         causes = [each for each in snapshots if each in self.causes]
         if self._has_crashed and causes:

@@ -1,12 +1,17 @@
-"""Scripts for the leader's commit rule, whose traps sequences seldom reach."""
+"""Scripts for the rules whose traps sequences seldom reach."""
 
 from string import ascii_lowercase
 
 from lessons.projects.raft.messages import (
     AppendEntries,
     AppendEntriesResponse,
+    Entry,
+    InstallSnapshot,
+    RequestVote,
+    RequestVoteResponse,
 )
-from lessons.projects.raft.script import RaftScript
+from lessons.projects.raft.referee import state_after
+from lessons.projects.raft.script import LONGEST_TIMEOUT, RaftScript
 from lessons.projects.script import require
 
 
@@ -77,4 +82,35 @@ def ForgetOldAcknowledgements(script: RaftScript) -> None:
             script.position() == 0,
             f"n1 committed entries that only n1 and n3 have acknowledged in term "
             f"{term}. n2's acknowledgement is from term {old_term}",
+        )
+
+
+def SnapshotsKeepTheVote(script: RaftScript) -> None:
+    """A server that takes or receives a snapshot still remembers its term and vote.
+
+    n1 votes for n2, which sends it a snapshot or enough entries for one. n1 then
+    restarts, and n3 asks for its vote in the same term.
+    """
+    log = tuple(Entry(1, command) for command in "abcd")
+    term = 10  # Later than any election that n1 starts while it waits.
+    request = RequestVote(term, len(log), 1)
+
+    def votes_for(candidate: str) -> bool:
+        script.send(candidate, "n1", request)
+        vote = script.watch(RequestVoteResponse, "n1", candidate)
+        return vote is not None and vote.message.granted
+
+    for update in (
+        InstallSnapshot(term, len(log), 1, state_after(log)),
+        AppendEntries(term, 0, 0, log, len(log)),
+    ):
+        script.begin(max_log_entries=3)
+        script.wait(LONGEST_TIMEOUT)  # Until then, it may turn candidates away.
+        has_voted = votes_for("n2")
+        script.call("n2", "n1", update, AppendEntriesResponse)
+        script.position()
+        script.restart("n1")
+        require(
+            not (has_voted and votes_for("n3")),
+            f"n1 voted for both n2 and n3 in term {term}",
         )
