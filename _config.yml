@@ -81,3 +81,4 @@ sphinx:
     add_module_names: false
     python_use_unqualified_type_names: true
     bibtex_reference_style: author_year
+    bibtex_cite_id: "cite-{key}"  # The notebooks link to these anchors.

@@ -8,6 +8,7 @@
 - A short formula, or a number with its unit, stays on one line.
 - A link to the glossary is resolved, and carries the first sentence of the definition.
 - A link to a project's README leads to the page that includes it.
+- A link to the bibliography leads to its entry, and keeps the work's title.
 """
 
 import re
@@ -30,6 +31,7 @@ DEEPER = "Deeper:"
 EXERCISE = re.compile(r"Exercise \d+: ")
 GLOSSARY = "book/glossary"
 PROJECT = re.compile(r"(?<=\.\./)src/lessons/(projects/\w+)/README\.md(?=[)#])")
+BIBLIOGRAPHY = "book/bibliography"
 FORMULA = re.compile(r"\S*(?:\s[+=<>≤≥≈⊔\N{MINUS SIGN}\N{MULTIPLICATION SIGN}]\s\S*)+")
 QUANTITY = re.compile(r"\d\s(?:[mµn]?s|[kKMGT]i?B|km)\b")
 MAX_UNBROKEN = 20  # In characters. Longer formulas would widen tables on a phone.
@@ -156,6 +158,22 @@ class GlossaryLinks(SphinxPostTransform):
                 link["reftarget"] = term
 
 
+class CitationLinks(SphinxPostTransform):
+    """Resolve links to ``bibliography.md#cite-...``."""
+
+    default_priority = GlossaryLinks.default_priority
+
+    def run(self, **kwargs: Any) -> None:
+        """Replace the links of one document. MyST would drop their titles."""
+        for link in list(self.document.findall(addnodes.pending_xref)):
+            if link["reftarget"] == BIBLIOGRAPHY and link.get("reftargetid"):
+                page = self.app.builder.get_relative_uri(link["refdoc"], BIBLIOGRAPHY)
+                target = nodes.reference("", "", *link.children, internal=True)
+                target["refuri"] = f"{page}#{link['reftargetid']}"
+                target["reftitle"] = link.get("title", "")
+                link.replace_self(target)
+
+
 def explain(app: Sphinx, doctree: nodes.document, page: str) -> None:
     """Give each link to a glossary term the first sentence of its definition."""
     references = doctree.findall(nodes.reference)
@@ -199,5 +217,6 @@ def setup(app: Sphinx) -> dict[str, object]:
     app.connect("doctree-read", shape, priority=900)
     app.connect("doctree-read", join_formulas, priority=901)
     app.add_post_transform(GlossaryLinks)
+    app.add_post_transform(CitationLinks)
     app.connect("doctree-resolved", explain)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

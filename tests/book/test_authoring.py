@@ -5,7 +5,13 @@ from __future__ import annotations
 import pytest
 
 from tools.notebooks.files import Notebook, all_notebooks, read, source_of, tags_of
-from tools.notebooks.links import broken_links, curriculum, expand
+from tools.notebooks.links import (
+    BIBLIOGRAPHY,
+    bibliography_page,
+    broken_links,
+    curriculum,
+    expand,
+)
 from tools.notebooks.listings import problems_of_listings, refresh
 from tools.notebooks.shape import SECTIONS, problems_of_prerequisites, problems_of_shape
 from tools.notebooks.text import from_text, to_text
@@ -80,6 +86,24 @@ def test_a_role_becomes_a_link_that_resolves(role: str, link: str) -> None:
 def test_an_unknown_target_is_an_error(role: str) -> None:
     with pytest.raises(LookupError, match="'zyzzyva'"):
         expand(f"{{{role}}}`zyzzyva`")
+
+
+@pytest.mark.parametrize("key", ["lamport78", "nygard07", "kleppmann16"])
+@pytest.mark.parametrize("anchor", ["", "#cite-renamed"])
+def test_a_stored_citation_gets_its_current_address(key: str, anchor: str) -> None:
+    link = expand(f"{{cite}}`{key}`")
+    address = link.partition("](")[2].split()[0]
+    assert address.startswith("https://") or address.endswith("#cite-nygard07")
+    stored = link.replace(address, f"../../book/bibliography.md{anchor}")
+    assert expand(stored) == link
+    with pytest.raises(LookupError, match="no entry with the title"):
+        expand(stored.replace(' "', ' "Not '))
+
+
+def test_the_bibliography_is_current_and_readable_without_sphinx() -> None:
+    page = BIBLIOGRAPHY.read_text("utf8")
+    assert page == bibliography_page(), "run make notebooks"
+    assert "Release It!" in page.partition('id="cite-nygard07"')[2].split("\n\n")[0]
 
 
 def test_broken_links_are_found() -> None:

@@ -5,8 +5,10 @@ import sys
 from pathlib import Path
 
 import pytest
+import yaml
 
 from tests.source import ROOT
+from tools.notebooks.links import BIBLIOGRAPHY, expand
 
 CONFIGURATION = f"""
 import sys
@@ -32,3 +34,26 @@ def test_new_citations_and_changed_entries_are_shown(tmp_path: Path) -> None:
 
     build_with("references.bib", "@misc{paper, author={Alice}, title={Quorums}}")
     assert "Quorums" in (tmp_path / "html" / "index.html").read_text("utf8")
+
+
+@pytest.mark.extended
+def test_a_citation_without_an_address_leads_to_its_entry(tmp_path: Path) -> None:
+    book = yaml.safe_load((ROOT / "_config.yml").read_text("utf8"))["sphinx"]["config"]
+    files = {
+        "conf.py": f"{CONFIGURATION}\nbibtex_cite_id = {book['bibtex_cite_id']!r}\n"
+        "extensions += ['myst_parser', 'chapter_form']\n"
+        "myst_enable_extensions = ['colon_fence']",
+        "references.bib": "@misc{nygard07, author={Nygard}, title={Release}}",
+        "index.rst": ".. toctree::\n\n   book/bibliography\n   notebooks/part/chapter",
+        "book/bibliography.md": BIBLIOGRAPHY.read_text("utf8"),
+        "notebooks/part/chapter.md": expand("# Chapter\n\n{cite}`nygard07`"),
+    }
+    for name, text in files.items():
+        (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
+        (tmp_path / name).write_text(text, "utf8")
+    command = [sys.executable, "-m", "sphinx", "-qW", ".", "html"]
+    subprocess.run(command, cwd=tmp_path, check=True)
+    chapter = (tmp_path / "html/notebooks/part/chapter.html").read_text("utf8")
+    assert '"../../book/bibliography.html#cite-nygard07" title="Release It!' in chapter
+    entries = (tmp_path / "html/book/bibliography.html").read_text("utf8")
+    assert entries.count('id="cite-nygard07"') == 1

@@ -17,7 +17,7 @@ from tools.notebooks.files import (
     read,
     text_of,
 )
-from tools.notebooks.links import curriculum
+from tools.notebooks.links import BIBLIOGRAPHY, bibliography_page, curriculum
 from tools.notebooks.rules import problems_in
 from tools.notebooks.text import from_text, to_text
 
@@ -36,8 +36,11 @@ def main() -> int:
             return 1
         return _ruff("check", options.notebook) | _check([options.notebook], failed=0)
     paths = options.notebooks or [*all_notebooks(), TUTORIAL]
-    failed = run_all(paths, options.workers) if options.command == "run" else 0
-    return _check(paths, failed)
+    if options.command == "check":
+        return _check(paths, failed=0)
+    if (page := bibliography_page()) != BIBLIOGRAPHY.read_text(encoding="utf8"):
+        BIBLIOGRAPHY.write_text(page, encoding="utf8", newline="\n")
+    return _check(paths, run_all(paths, options.workers))
 
 
 def import_text(path: Path, text: str) -> bool:

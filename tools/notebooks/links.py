@@ -2,7 +2,8 @@
 
 Authors write the roles ``{cite}``, ``{term}`` and ``{chapter}``. Stored notebooks
 contain ordinary links instead, because those also work in JupyterLab and in plain
-notebook viewers. ``book/_ext/chapter_form.py`` resolves the glossary links on the site.
+notebook viewers. ``book/_ext/chapter_form.py`` resolves the links to the glossary and
+the bibliography on the site.
 """
 
 import codecs
@@ -14,6 +15,7 @@ from typing import Any
 import latexcodec  # noqa: F401  (registers the "ulatex" codec)
 import yaml
 from pybtex.database import parse_file
+from pybtex.style.formatting.plain import Style
 
 from lessons.chapters import CASES
 from tools.notebooks.files import NOTEBOOKS, ROOT
@@ -22,15 +24,36 @@ BOOK = "../../book"  # Relative to a notebook.
 ROLE = re.compile(r"\{(?P<role>cite|cite:t|term|chapter)\}`(?P<content>[^`]+)`")
 TITLED = re.compile(r"(?P<text>.+?)\s*<(?P<target>[^<>]+)>", re.S)
 LOCAL_LINK = re.compile(r"\]\((?P<path>\.\./[^)#\s]+)(?:#(?P<anchor>[^)\s]+))?")
+#: The target of a citation whose work had no address when the link was made.
+ENTRY_LINK = re.compile(r'\(\.\./\.\./book/bibliography\.md\S*\s+"(?P<title>[^"]+)"\)')
+BIBLIOGRAPHY = ROOT / "book" / "bibliography.md"
+PLAIN_ENTRIES = ":::{only} notebook\n"  # The site omits this block.
 
 
 def expand(markdown: str) -> str:
-    """Replace every role with a link.
+    """Replace every role with a link, and update the links to the bibliography.
 
     Raises:
         LookupError: A citation key, term or chapter does not exist.
     """
-    return ROLE.sub(_expand_role, markdown)
+    return ROLE.sub(_expand_role, ENTRY_LINK.sub(_current_target, markdown))
+
+
+def bibliography_page() -> str:
+    """Return the bibliography's source, with the entries that notebooks link to.
+
+    Only Sphinx fills in the full list, so JupyterLab needs these as plain Markdown.
+    """
+    paragraphs = [
+        BIBLIOGRAPHY.read_text(encoding="utf8").partition(PLAIN_ENTRIES)[0].rstrip(),
+        PLAIN_ENTRIES + "\nThe site lists every work. Here are those without a link, "
+        "which `make notebooks` copies from `references.bib`.",
+    ]
+    for key, entry in sorted(_bibliography().items()):
+        if _address(entry).startswith(BOOK):
+            text = Style().format_entry(key, entry).text.render_as("text")
+            paragraphs.append(f'<a id="cite-{key}"></a>**{key}**\n{text}')
+    return "\n\n".join([*paragraphs, ":::\n"])
 
 
 def broken_links(markdown: str) -> Iterator[str]:
@@ -92,19 +115,38 @@ def _expand_role(match: re.Match[str]) -> str:
 
 
 def _citation(key: str, textual: bool) -> str:
-    """Link to a work, or to the bibliography if the work has no address."""
+    """Link to a work, or to its entry in the bibliography if it has no address."""
     if key not in _bibliography():
         raise LookupError(f"book/references.bib has no entry {key!r}")
     entry = _bibliography()[key]
-    title = _plain(entry.fields["title"]).replace('"', "'").replace("|", "/")
+    title = _title(entry)
     label = _authors(entry) or title
     if year := entry.fields.get("year"):
         label += f" ({year})" if textual else f" {year}"
-    address = entry.fields.get("url", f"{BOOK}/bibliography.md")
+    return f'[{label}]({_address(entry)} "{title}")'
+
+
+def _current_target(link: re.Match[str]) -> str:
+    title = " ".join(link["title"].split())
+    if title not in _titles():
+        raise LookupError(f"book/references.bib has no entry with the title {title!r}")
+    return f'({_address(_titles()[title])} "{title}")'
+
+
+@cache
+def _titles() -> dict[str, Any]:
+    return {_title(entry): entry for entry in _bibliography().values()}
+
+
+def _title(entry: Any) -> str:
+    return _plain(entry.fields["title"]).replace('"', "'").replace("|", "/")
+
+
+def _address(entry: Any) -> str:
+    address: str = entry.fields.get("url", f"{BOOK}/bibliography.md#cite-{entry.key}")
     if "doi" in entry.fields:
         address = f"https://doi.org/{entry.fields['doi']}"
-    address = address.replace("\\", "").replace("(", "%28").replace(")", "%29")
-    return f'[{label}]({address} "{title}")'
+    return address.replace("\\", "").replace("(", "%28").replace(")", "%29")
 
 
 def _authors(entry: Any) -> str:
