@@ -247,7 +247,7 @@ def disturbed(notebook: str, change: str) -> str:
                 test["cell_type"] = "markdown"
                 del test["outputs"], test["execution_count"]
             case "tagged":
-                test["metadata"]["tags"] = ["skip-execution", "raises-exception", ""]
+                test["metadata"]["tags"] = ["skip-execution", "raises-exception"]
             case "forged":
                 forged = {"points": 9, "locked": False, "schema_version": 99}
                 test["metadata"]["nbgrader"] |= forged

@@ -166,9 +166,10 @@ def test_a_planted_bug_is_named_and_drawn_by_its_stage(
     solution = load(name, changed_second(name, bug.changes), tmp_path)
     failed = stage_failure(project, bug.stage, solution, range(stage.seeds))
     assert failed is not None
-    assert failed.name == bug.caught_by
+    found = failed.name
     if failed.case is None or LONG:  # Shrinking a random run is slow.
         failed = shrunk(failed, solution)
+    assert failed.name == found
     assert f" {bug.caught_by}. " in report(failed, bug.stage)
     assert page(failed, project, bug.stage)
 

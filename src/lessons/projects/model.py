@@ -50,6 +50,7 @@ class Model(Script):
         counts: The number of sequences in each stage that uses the model.
         length: The number of steps in a sequence.
         actions: The methods that a step can call.
+        suspects: Groups of actions that decide which rule a later failure is blamed on.
         stage: The stage under test. Later rules must not be required.
         rng: The source of the current step's choices.
         story: A sentence for each thing that has happened.
@@ -58,6 +59,7 @@ class Model(Script):
     counts: ClassVar[Mapping[int, int]]
     length: ClassVar[int]
     actions: ClassVar[Mapping[str, Use]]
+    suspects: ClassVar[tuple[tuple[str, ...], ...]] = ()
 
     def run(self, trial: Trial) -> None:
         """Perform a sequence, or raise RuleBroken."""

@@ -86,10 +86,26 @@ def broken_rule(
 def failing_trial(trials: Iterable[Trial], solution: ModuleType) -> Failure | None:
     """Run generated sequences, and return the first failure if there is one."""
     for trial in trials:
-        model = trial.model(solution)
-        if failure := _attempt(model, partial(model.run, trial), trial):
-            return replace(failure, source=replace(trial, story=tuple(model.story)))
+        if failure := _run_trial(trial, solution):
+            return failure if failure.traceback else _diagnose(failure, trial, solution)
     return None
+
+
+def _diagnose(failure: Failure, trial: Trial, solution: ModuleType) -> Failure:
+    """Avoid blaming a crash, for example, if the sequence also fails without any."""
+    for actions in trial.model.suspects:
+        steps = tuple(step for step in trial.steps if step.action not in actions)
+        simpler = replace(trial, steps=steps)
+        if simpler != trial and (found := _run_trial(simpler, solution)):
+            trial = simpler
+            failure = found
+    return failure
+
+
+def _run_trial(trial: Trial, solution: ModuleType) -> Failure | None:
+    model = trial.model(solution)
+    failure = _attempt(model, partial(model.run, trial), trial)
+    return failure and replace(failure, source=replace(trial, story=tuple(model.story)))
 
 
 def _attempt(script: Script, run: Callable[[], None], source: Source) -> Failure | None:
@@ -195,7 +211,7 @@ def _shorter(failure: Failure, trial: Trial, solution: ModuleType) -> Failure:
     failures = [failure]
 
     def fails(steps: Sequence[Step]) -> bool:
-        found = failing_trial([replace(trial, steps=tuple(steps))], solution)
+        found = _run_trial(replace(trial, steps=tuple(steps)), solution)
         if found and found.name in NOT_SHRUNK:
             raise ShrinkingTooSlow
         if found is None or found.name != failure.name:

@@ -362,7 +362,7 @@ PLANTED = [
         {"self.save_vote()  # own vote": "pass"},
     ),
     Mistake(
-        "does not sync its vote", 4, "DurableTerm", {"self.disk.sync()  # vote": "pass"}
+        "does not sync its vote", 4, "DurableVote", {"self.disk.sync()  # vote": "pass"}
     ),
     Mistake(
         "does not save a newer term",

@@ -59,6 +59,8 @@ class Letter(NamedTuple):
 class Cluster(Model, RaftScript):
     """The actions of Raft's sequences. A subclass says how often each occurs."""
 
+    suspects = (("reboot", "doom"), ("send_snapshot",))
+
     def set_up(self) -> None:
         self.limit = self.rng.choice([2, 3, 10]) if self.stage >= SNAPSHOTS else None
         self.begin(5, self.limit)
