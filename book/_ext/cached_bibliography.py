@@ -23,8 +23,15 @@ class CachedBibtexDomain(BibtexDomain):
         return super().env_updated()
 
 
+def omit_plain_entries(app: Sphinx, page: str, source: list[str]) -> None:
+    """Remove the section that repeats some entries for readers in JupyterLab."""
+    if page == "book/bibliography":
+        source[0] = source[0].partition("\n## ")[0]
+
+
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.setup_extension("sphinxcontrib.bibtex")
     app.add_domain(CachedBibtexDomain, override=True)
+    app.connect("source-read", omit_plain_entries)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

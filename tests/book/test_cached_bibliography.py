@@ -41,8 +41,7 @@ def test_a_citation_without_an_address_leads_to_its_entry(tmp_path: Path) -> Non
     book = yaml.safe_load((ROOT / "_config.yml").read_text("utf8"))["sphinx"]["config"]
     files = {
         "conf.py": f"{CONFIGURATION}\nbibtex_cite_id = {book['bibtex_cite_id']!r}\n"
-        "extensions += ['myst_parser', 'chapter_form']\n"
-        "myst_enable_extensions = ['colon_fence']",
+        "extensions += ['myst_parser', 'chapter_form']",
         "references.bib": "@misc{nygard07, author={Nygard}, title={Release}}",
         "index.rst": ".. toctree::\n\n   book/bibliography\n   notebooks/part/chapter",
         "book/bibliography.md": BIBLIOGRAPHY.read_text("utf8"),

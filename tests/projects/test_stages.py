@@ -154,7 +154,7 @@ def test_a_shortened_run_need_not_terminate(tmp_path: Path) -> None:
     assert failed is not None
     small = shrunk(failed, solution)
     assert small.name == failed.name == "StrictSerializability"
-    assert 0 < len(small.trace or ()) < len(failed.trace or ())
+    assert small.case is not None and len(small.case.actions or ()) == 1
 
 
 @pytest.mark.parametrize(("name", "bug"), list(planted()))

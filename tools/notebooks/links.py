@@ -27,7 +27,7 @@ LOCAL_LINK = re.compile(r"\]\((?P<path>\.\./[^)#\s]+)(?:#(?P<anchor>[^)\s]+))?")
 #: The target of a citation whose work had no address when the link was made.
 ENTRY_LINK = re.compile(r'\(\.\./\.\./book/bibliography\.md\S*\s+"(?P<title>[^"]+)"\)')
 BIBLIOGRAPHY = ROOT / "book" / "bibliography.md"
-PLAIN_ENTRIES = ":::{only} notebook\n"  # The site omits this block.
+PLAIN_ENTRIES = "## Works without a link\n"  # The site omits this section.
 
 
 def expand(markdown: str) -> str:
@@ -46,14 +46,14 @@ def bibliography_page() -> str:
     """
     paragraphs = [
         BIBLIOGRAPHY.read_text(encoding="utf8").partition(PLAIN_ENTRIES)[0].rstrip(),
-        PLAIN_ENTRIES + "\nThe site lists every work. Here are those without a link, "
-        "which `make notebooks` copies from `references.bib`.",
+        PLAIN_ENTRIES + "\nThe site lists every work. "
+        "`make notebooks` copies these from `references.bib`.",
     ]
     for key, entry in sorted(_bibliography().items()):
         if _address(entry).startswith(BOOK):
             text = Style().format_entry(key, entry).text.render_as("text")
-            paragraphs.append(f'<a id="cite-{key}"></a>**{key}**\n{text}')
-    return "\n\n".join([*paragraphs, ":::\n"])
+            paragraphs.append(f'<span id="cite-{key}"></span>**{key}**\n{text}')
+    return "\n\n".join(paragraphs) + "\n"
 
 
 def broken_links(markdown: str) -> Iterator[str]:

@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 TIMEOUT = 180_000  # milliseconds; generous, for busy machines
 HOMES = ("JUPYTER_CONFIG_DIR", "JUPYTER_DATA_DIR", "JUPYTER_RUNTIME_DIR", "IPYTHONDIR")
 COPIED = (
+    "book/bibliography.md",
     "book/glossary.md",
     "notebooks/agreement/raft.ipynb",
     "src/lessons/projects/raft/README.md",

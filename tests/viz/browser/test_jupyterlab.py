@@ -93,7 +93,7 @@ STALL = """() => {
     };
 }"""
 
-WORDS = expand("Some {term}`replicas <replica>` agree {cite}`lamport78`.")
+WORDS = expand("Some {term}`replicas <replica>` agree {cite}`lamport78,nygard07`.")
 
 
 def notebook(source: str) -> str:
@@ -152,11 +152,16 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
     cited = page.locator(".myst a[href^='https://doi.org/10.1145/']")
     cited.wait_for(timeout=TIMEOUT)
     assert cited.inner_text() == "Lamport 1978"
-    page.get_by_role("link", name="replicas").click()
-    page.wait_for_function(
-        """() => [...document.querySelectorAll(".jp-MarkdownViewer p")].some(it =>
-            /^replica$/m.test(it.textContent) && it.getBoundingClientRect().top < 300)"""  # noqa: E501
-    )
+    cited.hover()
+    assert "Time, Clocks" in (cited.get_attribute("title") or "")
+    for link, entry in (("Nygard 2007", "nygard07"), ("replicas", "replica")):
+        page.get_by_role("link", name=link).click()
+        page.wait_for_function(
+            """(entry) => [...document.querySelectorAll(".jp-MarkdownViewer p")].some(
+                it => it.textContent.split("\\n").includes(entry)
+                    && it.getBoundingClientRect().top < 300)""",
+            arg=entry,
+        )
 
 
 def test_a_lab_recovers_from_a_slow_start_and_an_endless_loop(

@@ -11,14 +11,14 @@
   const isLite = /\/lite\/\w+\/(index\.html)?$/.test(location.pathname);
   const words = (text) => text.toLowerCase().replace(/[^a-z0-9]+/g, " ");
 
-  /** By default, JupyterLab would open the glossary at its first line. */
-  async function openGlossary(app, term) {
+  /** By default, JupyterLab would open the glossary or the bibliography at its first line. */
+  async function openEntry(app, page, term) {
     await app.commands.execute("docmanager:open", {
-      path: "book/glossary.md",
+      path: `book/${page}.md`,
       factory: "Markdown Preview",
       options: { mode: "split-right" },
     });
-    // An entry is a paragraph with the term on its first line. The preview is rendered asynchronously.
+    // An entry is a paragraph with the term or key on its first line. The preview is rendered asynchronously.
     for (let tries = 0; term && tries < 50; tries++) {
       const entries = [...document.querySelectorAll(".jp-MarkdownViewer p")];
       const entry = entries.find((it) => it.textContent.split("\n").some((line) => words(line) === words(term)));
@@ -30,11 +30,21 @@
   function follow(app, event) {
     const href = event.target.closest?.(".jp-Notebook a")?.getAttribute("href") ?? "";
     const [link, page, anchor = ""] = BOOK_LINK.exec(href.replace(PROJECT_LINK, "book/$1")) ?? [];
-    if (!link || (!isLite && page !== "glossary")) return;
+    if (!link || (!isLite && !["glossary", "bibliography"].includes(page))) return;
     event.preventDefault();
     event.stopPropagation();
     if (isLite) window.open(`../../book/${page}.html${anchor}`);
-    else openGlossary(app, anchor.replace("#term-", ""));
+    else openEntry(app, page, anchor.replace(/#(term|cite)-/, ""));
+  }
+
+  /** jupyterlab-myst drops the title of a link, which in a citation names the work. */
+  function restoreTitle(app, event) {
+    const link = event.target.closest?.(".jp-MarkdownCell a:not([title])");
+    if (!link) return;
+    const cells = [...app.shell.widgets("main")].flatMap((panel) => panel.content?.widgets ?? []);
+    const source = cells.find((cell) => cell.node.contains(link))?.model?.sharedModel.getSource() ?? "";
+    for (const [, label, title] of source.matchAll(/\[([^[\]]+)\]\(\S+\s+"([^"]+)"\)/g))
+      if (words(label) === words(link.textContent)) link.title = title;
   }
 
   /** Give the book's HTML outputs the style that its widgets have. */
@@ -84,6 +94,7 @@
     tidyOnSave(app.serviceManager.contents);
     addStyle(app);
     document.addEventListener("click", (event) => follow(app, event), { capture: true });
+    for (const type of ["mouseover", "focusin"]) document.addEventListener(type, (event) => restoreTitle(app, event));
   }
 
   const plugin = { id: "lessons-book:notebooks", autoStart: true, activate };
