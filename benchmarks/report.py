@@ -19,32 +19,6 @@ Row = Mapping[str, str | int | float]
 
 
 @dataclass(frozen=True)
-class Goal:
-    """A performance target: ``measured`` must be at least, or at most, ``limit``."""
-
-    what: str
-    measured: float
-    limit: float
-    at_least: bool = True
-
-    @property
-    def met(self) -> bool:
-        """Whether the target was reached."""
-        return (
-            self.measured >= self.limit
-            if self.at_least
-            else self.measured <= self.limit
-        )
-
-    def __str__(self) -> str:
-        bound = "at least" if self.at_least else "at most"
-        return (
-            f"{self.what}: {self.measured:,g}, goal {bound} {self.limit:,g}: "
-            f"{'met' if self.met else 'missed'}"
-        )
-
-
-@dataclass(frozen=True)
 class Report:
     """The result of one benchmark.
 
@@ -60,13 +34,11 @@ class Report:
     conclusion: str
     repetitions: int
     ratios: Mapping[str, float] = field(default_factory=dict)
-    goals: Sequence[Goal] = ()
     skipped: Mapping[str, str] = field(default_factory=dict)
 
     def data(self) -> dict[str, Any]:
-        """Return the report as plain data, with the Python version and goals met."""
-        goals = [{**asdict(goal), "met": goal.met} for goal in self.goals]
-        return {**asdict(self), "goals": goals, "python": platform.python_version()}
+        """Return the report as plain data, with the Python version."""
+        return {**asdict(self), "python": platform.python_version()}
 
     def write(self, folder: Path = RESULTS) -> Path:
         """Write ``NAME.json`` into ``folder``, and return its path."""
@@ -93,7 +65,6 @@ class Report:
                 for other, ratio in self.ratios.items()
             ),
             *(f"Skipped {name}: {why}" for name, why in self.skipped.items()),
-            *map(str, self.goals),
             fill(self.conclusion, WIDTH),
         ]
         return "\n".join(parts)

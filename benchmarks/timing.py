@@ -7,6 +7,7 @@ we measure processor time instead of elapsed time, and we compare medians.
 from __future__ import annotations
 
 import gc
+import os
 import sys
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass, field
@@ -136,3 +137,9 @@ def absent(implementations: Sequence[Implementation]) -> dict[str, str]:
     return {
         each.name: each.missing for each in implementations if each.missing is not None
     }
+
+
+def machine_load() -> str:
+    """Describe how busy the machine has been, since that raises processor times."""
+    _, load, _ = os.getloadavg()
+    return f"The five-minute load average was {load:.1f}, on {os.cpu_count()} cores."

@@ -1,12 +1,14 @@
-"""Regenerate the lock files, or check that the reader's lock installs everywhere.
+"""Regenerate the lock files, or check that they install everywhere.
 
 Run it through ``make lock`` and ``make platforms``.
 """
 
 import argparse
+import os
 import subprocess
 import sys
 import tempfile
+from itertools import product
 from pathlib import Path
 
 from tools.environment import LOCKS, ROOT, SUPPORTED_PYTHONS, pins
@@ -29,9 +31,15 @@ PLATFORMS = (
     "x86_64-apple-darwin",
     "x86_64-pc-windows-msvc",
 )
+#: The locks to check, each with those before it, and the oldest macOS that they need.
+OLDEST_MACOS = {"test": "13.0", "full": "15.0"}
+#: These have no wheel, but install without a compiler.
+PURE_PYTHON = ("pysyncobj",)
 CONSTRAINTS = """
 # Newer releases have no wheel for macOS on Intel.
 argon2-cffi-bindings<26
+cryptography<49; sys_platform == 'darwin' and platform_machine == 'x86_64'
+cryptography>=49; sys_platform != 'darwin' or platform_machine != 'x86_64'
 # Newer releases compile a grammar on import, which delays every Jupyter tool by 2 s.
 jsonschema<4.25
 # No release has wheels for both Python 3.11 and 3.15.
@@ -39,6 +47,8 @@ contourpy<1.4; python_version < '3.15'
 contourpy>=1.4; python_version >= '3.15'
 numpy<2.5; python_version < '3.15'
 numpy>=2.5.5; python_version >= '3.15'
+scipy<1.18; python_version < '3.15'
+scipy>=1.18; python_version >= '3.15'
 # Older releases have no wheel for Python 3.15.
 pyyaml>=6.0.5
 """
@@ -85,24 +95,27 @@ def write_locks(upgrade: bool) -> None:
         print(f"{lock.relative_to(ROOT)}: {len(added)} packages")
 
 
-def missing_wheels(requirements: list[str], platform: str, python: str) -> str:
-    """Return uv's error if a requirement has no wheel for a target, else ``""``."""
+def missing_wheels(level: str, platform: str, python: str) -> str:
+    """Return uv's error if the locks up to ``level`` lack a wheel, else ``""``."""
     command = [*COMPILE, "-", "--only-binary=:all:"]
+    command += [f"--no-binary={package}" for package in PURE_PYTHON]
     command += ["--python-platform", platform, "--python-version", python]
-    text = "\n".join(requirements)
-    result = subprocess.run(command, input=text, capture_output=True, text=True)
+    names = list(LOCKS)[: list(LOCKS).index(level) + 1]
+    text = "\n".join(pin for name in names for pin in pins(LOCKS[name]))
+    variables = os.environ | {"MACOSX_DEPLOYMENT_TARGET": OLDEST_MACOS[level]}
+    result = subprocess.run(
+        command, input=text, env=variables, capture_output=True, text=True
+    )
     return result.stderr if result.returncode else ""
 
 
 def check_platforms() -> bool:
-    """Report whether the reader's and the test lock have wheels on every target."""
-    requirements = pins(LOCKS["reader"]) + pins(LOCKS["test"])
+    """Report whether every lock installs on every target without a compiler."""
     all_resolved = True
-    for platform in PLATFORMS:
-        for python in SUPPORTED_PYTHONS:
-            error = missing_wheels(requirements, platform, python)
-            print(f"{platform}, Python {python}: {error or 'ok'}", flush=True)
-            all_resolved = all_resolved and not error
+    for platform, python, level in product(PLATFORMS, SUPPORTED_PYTHONS, OLDEST_MACOS):
+        error = missing_wheels(level, platform, python)
+        print(f"{platform}, Python {python}, {level}: {error or 'ok'}", flush=True)
+        all_resolved = all_resolved and not error
     return all_resolved
 
 

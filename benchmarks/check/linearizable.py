@@ -9,7 +9,7 @@ from functools import partial
 from random import Random
 from typing import Any
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from benchmarks.timing import Implementation, Work, time_all
 from lessons.check import linearizable
 from lessons.check.consistency.models import CASRegister, KeyValue, Model, Queue
@@ -159,30 +159,12 @@ def measure(repetitions: int, long: bool, kinds: Sequence[Kind] = KINDS) -> Repo
         }
         for (kind, stale), each in spent.items()
     ]
-    register, store = (
-        max(each for (kind, _), each in spent.items() if kind == selected)
-        for selected in kinds[:2]
-    )
     return Report(
         name="linearizable",
         title="checking histories for linearizability",
         workload=WORKLOAD,
         unit="mean seconds of processor time per history",
         rows=rows,
-        goals=[
-            Goal(
-                "seconds for 50 register histories",
-                rounded(50 * register),
-                5.0,
-                at_least=False,
-            ),
-            Goal(
-                "seconds for one history of a store with 10 clients",
-                rounded(store),
-                0.1,
-                at_least=False,
-            ),
-        ],
         conclusion=(
             "We know of no comparable Python package. The time depends mainly on the "
             "number of possible orders rather than on the length. The search never "

@@ -7,7 +7,7 @@ from importlib.metadata import version
 from importlib.util import find_spec
 from statistics import median
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from benchmarks.timing import check_equal
 from lessons.agreement.raft.study.checks.scenarios import SWEEPS
 from lessons.check import SweepResult, sweep
@@ -15,7 +15,6 @@ from lessons.check.sweeps.engines import cores
 
 ONE, TWO, CLUSTER = "this process", "2 processes", "Dask, 2 processes"
 ENGINES = {ONE: "serial", TWO: "processes", CLUSTER: "dask"}
-GOAL = 1.7
 MAX_REPETITIONS = 5
 
 
@@ -36,9 +35,6 @@ def measure(repetitions: int, long: bool, seeds: int = 400) -> Report:
         ),
         unit="seeds per second",
         rows=[row(name, results) for name in results],
-        goals=[Goal("best speed-up of two processes over one", ratios[TWO], GOAL)]
-        if cores() > 1
-        else [],
         skipped={}
         if CLUSTER in results
         else {CLUSTER: "the package distributed is not installed"},

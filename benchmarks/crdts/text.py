@@ -8,7 +8,7 @@ from importlib import import_module
 from typing import Any
 
 from benchmarks.crdts.typist import Keystroke, keystrokes, typed
-from benchmarks.report import Goal, Report, comparison, describe_speedups
+from benchmarks.report import Report, comparison, describe_speedups
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.replication.crdts.text import EgWalkerText
 from lessons.replication.crdts.text.encoding import pack
@@ -19,7 +19,6 @@ PYCRDT, LORO, LORO_ONCE = (
     "loro, one commit per keystroke",
     "loro, one commit in total",
 )
-GOALS = {PYCRDT: 8.0, LORO: 0.6}
 
 Document = Any
 Played = Callable[
@@ -125,7 +124,6 @@ def measure(repetitions: int, long: bool, count: int = KEYSTROKES) -> Report:
     ]
     timings = time_all(present(candidates), repetitions)
     rows, ratios = comparison(timings, "keystrokes")
-    bound = 2 * len(end.encode()) + count
     return Report(
         name="crdt_text",
         title="text typed by one author",
@@ -140,24 +138,10 @@ def measure(repetitions: int, long: bool, count: int = KEYSTROKES) -> Report:
             for row, timing in zip(rows, timings, strict=True)
         ],
         ratios=ratios,
-        goals=[
-            *(
-                Goal(f"speed-up over {other}", ratios[other], goal)
-                for other, goal in GOALS.items()
-                if other in ratios
-            ),
-            Goal(
-                "document bytes, including history",
-                sizes["EgWalkerText"],
-                bound,
-                at_least=False,
-            ),
-        ],
         skipped=absent(candidates),
         conclusion=(
             f"Our text CRDT, written in Python, is {describe_speedups(ratios)}. Like "
-            "the others, its document includes the whole history. The goal for its "
-            "size is twice the final text plus 1 byte per keystroke."
+            "the others, its document includes the whole history."
         ),
         repetitions=repetitions,
     )

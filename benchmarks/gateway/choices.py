@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from statistics import fmean
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from lessons.operations.gateway import PowerOfTwoChoices, RandomChoice
 from lessons.operations.gateway.study.experiments import (
     SERVICE_TIME,
@@ -41,17 +41,10 @@ def measure(repetitions: int, long: bool, requests: int = 400_000) -> Report:
         ),
         unit="mean service times",
         rows=rows,
-        goals=[
-            Goal(
-                "largest relative difference from the formula",
-                rounded(max(errors)),
-                0.05,
-                at_least=False,
-            )
-        ],
         conclusion=(
             "The formulas describe the steady state of infinitely many servers, "
-            "whereas these queues start empty."
+            "whereas these queues start empty. The largest difference from a formula "
+            f"is {max(errors):.1%}."
         ),
         repetitions=repetitions,
     )

@@ -7,13 +7,12 @@ Chromium and the built site. The ten minutes of play in between are fast-forward
 from __future__ import annotations
 
 from collections.abc import Callable
-from functools import partial
 from statistics import median
 from time import process_time
 from typing import TYPE_CHECKING, Any
 
 from benchmarks.lab.page import DRAG, FAST_FORWARD, HEAP, REPAINT, REWIND, opened
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from lessons.lab import Command, ask
 from lessons.lab.api import LabApi
 from tests.browser import chromium_path
@@ -41,16 +40,16 @@ def measure(
     repetitions: int, long: bool, actions: int = ACTIONS, browser: bool = True
 ) -> Report:
     rows = [_in_kernel(name, actions) for name in WORKLOADS]
-    goals: list[Goal] = []
     skipped = {"a page": "Chromium is not installed, or was not requested"}
     conclusion = "Only the processor time in a kernel was measured."
     if browser and chromium_path():
-        pages, goals = _in_pages(actions)
+        pages, dragging = _in_pages(actions)
         rows += pages
         skipped = {}
         slowest = max(float(row["late"] or 0) for row in pages)
         conclusion = (
-            f"After {actions} actions, the slowest lab repaints in {slowest:.0f} ms."
+            f"After {actions} actions, the slowest lab repaints in {slowest:.0f} ms. "
+            + dragging
         )
     return Report(
         name="lab",
@@ -62,7 +61,6 @@ def measure(
         ),
         unit="milliseconds: processor time in a kernel, and time to repaint in a page",
         rows=rows,
-        goals=goals,
         conclusion=conclusion,
         repetitions=1,
         skipped=skipped,
@@ -81,10 +79,6 @@ def _row(name: str, where: str, times: list[float]) -> Row:
         "early": rounded(median(times[:SAMPLES])),
         "late": rounded(median(times[-SAMPLES:])),
     }
-
-
-def _slowdown(row: Any) -> float:
-    return rounded(row["late"] / max(row["early"], 0.001))
 
 
 def _in_kernel(name: str, actions: int) -> Row:
@@ -110,8 +104,8 @@ def _in_page(page: Page, name: str, actions: int) -> Row:
     return _row(name, "page", times)
 
 
-def _in_pages(actions: int) -> tuple[list[Row], list[Goal]]:
-    rows: list[Any] = []
+def _in_pages(actions: int) -> tuple[list[Row], str]:
+    rows = []
     heaps = []
     rewinds = []
     updates = 0.0
@@ -127,15 +121,8 @@ def _in_pages(actions: int) -> tuple[list[Row], list[Goal]]:
                 page.mouse.down()
                 updates = page.evaluate(DRAG)
                 page.mouse.up()
-    at_most = partial(Goal, at_least=False)
-    return rows, [
-        at_most("milliseconds to repaint", max(row["early"] for row in rows), 100),
-        at_most("the same late in a run", max(row["late"] for row in rows), 100),
-        at_most(
-            "the same for the first action", max(row["first"] for row in rows), 500
-        ),
-        at_most("the same while dragging the timeline", rounded(max(rewinds)), 100),
-        at_most("late over early", max(map(_slowdown, rows)), 1.5),
-        at_most("MB of Python's and the page's heaps", rounded(max(heaps)), 300),
-        Goal("updates a second while dragging, 256 tokens", rounded(updates), 30),
-    ]
+    return rows, (
+        f"Dragging the timeline repaints within {rounded(max(rewinds))} ms, and "
+        f"dragging a node on a ring of 256 tokens gives {rounded(updates)} updates a "
+        f"second. Python's and the page's heaps reach {rounded(max(heaps))} MB."
+    )

@@ -1,1 +1,1 @@
-"""Benchmarks of training and serving."""
+"""Benchmarks of training."""

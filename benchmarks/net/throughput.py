@@ -8,17 +8,13 @@ from importlib.util import find_spec
 
 from benchmarks.net import ours, pysyncobj
 from benchmarks.net.load import VALUE, Runner, alternate, rows_and_ratios
-from benchmarks.report import Goal, Report, describe_speedups
+from benchmarks.report import Report, describe_speedups
 from lessons.net.gc_tuning import reduce_gc_frequency
 
 OURS = "lessons.net, 3 processes"
 TOGETHER = "lessons.net, one process"
 SERVING = "lessons.net, 3 processes and a client"
 ETCD = "etcd, 3 processes and a client"
-# The target speed-up over PySyncObj, by commands in flight. With only one in flight,
-# both implementations wait for the disk.
-GOALS = {1: 1.0, 64: 2.0, 5000: 3.0}
-GOAL_WITH_THREADS = 5.0  # when PySyncObj uses its own threads, with many in flight
 
 
 def implementations(window: int) -> tuple[dict[str, Runner], dict[str, str]]:
@@ -82,30 +78,10 @@ def report(
         unit="commands per second of elapsed time",
         rows=rows,
         ratios=ratios,
-        goals=goals(ratios, window),
         skipped=skipped,
         conclusion=conclusion(ratios),
         repetitions=repetitions,
     )
-
-
-def goals(ratios: Mapping[str, float], window: int) -> list[Goal]:
-    """Return the goals, which apply only to implementations that also sync."""
-    synced = {
-        other: ratio
-        for other, ratio in ratios.items()
-        if other.startswith("PySyncObj, synced")
-    }
-    return [
-        Goal(
-            f"speed-up over {other}",
-            ratio,
-            GOAL_WITH_THREADS
-            if window > 64 and pysyncobj.THREADS in other
-            else GOALS[window],
-        )
-        for other, ratio in synced.items()
-    ]
 
 
 def conclusion(ratios: Mapping[str, float]) -> str:

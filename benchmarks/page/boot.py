@@ -18,7 +18,7 @@ from statistics import median
 from time import perf_counter
 from typing import IO, TYPE_CHECKING, Any
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from tests.browser import chromium_path
 from tools.site import HTML
 
@@ -33,11 +33,9 @@ VISITS = (
     "second",
     "third",
 )  # compiled code is cached from the third visit onwards
-LIMIT = 4.0  # seconds
 ALONE, OURS, LITE = "Python alone", "Run this page", "JupyterLite"
 BARE, LAB = "Pyodide without the book or bytecode", "Raft lab"
 NEXT = "The next chapter's lab"
-LAB_LIMIT = 1.2  # times the start of Pyodide
 START_PYODIDE = """address => new Promise((resolve, reject) => {
     const meta = document.querySelector('meta[name="lesson-python"]');
     const { pyodide, lock } = JSON.parse(meta.content);
@@ -164,34 +162,9 @@ def measure(repetitions: int, long: bool, count: int = len(VISITS)) -> Report:
             f"{LITE}, {time} visit": rounded(seconds[LITE, time] / seconds[OURS, time])
             for time in VISITS[:count]
         },
-        goals=goals(seconds, last),
         conclusion=conclusion(found, seconds, last),
         repetitions=repetitions,
     )
-
-
-def goals(seconds: dict[tuple[str, str], float], last: str) -> list[Goal]:
-    """Compare the median times with their limits."""
-    return [
-        Goal(
-            "seconds until Python is ready, first visit",
-            rounded(seconds[ALONE, "first"]),
-            LIMIT,
-            at_least=False,
-        ),
-        Goal(
-            f"seconds to the first output, {last} visit",
-            rounded(seconds[OURS, last]),
-            LIMIT,
-            at_least=False,
-        ),
-        Goal(
-            f"start of a lab relative to Pyodide alone, {last} visit",
-            rounded(seconds[LAB, last] / seconds[BARE, last]),
-            LAB_LIMIT,
-            at_least=False,
-        ),
-    ]
 
 
 def visits(way: Visit, address: str, count: int) -> Iterator[tuple[int, float]]:

@@ -7,7 +7,7 @@ from math import log2
 from random import Random
 from statistics import fmean
 
-from benchmarks.report import Goal, Report, Row
+from benchmarks.report import Report, Row
 from lessons.partitioning.peer_to_peer.node_id import BITS
 from lessons.partitioning.peer_to_peer.study.checks.common import addresses
 from lessons.partitioning.peer_to_peer.study.checks.naive import Query
@@ -68,14 +68,6 @@ def measure(
         ),
         unit="hops and requests",
         rows=rows,
-        goals=[
-            Goal(
-                "maximum hops in the largest network",
-                float(rows[-1]["maximum hops, k = 1"]),
-                20,
-                at_least=False,
-            )
-        ],
         conclusion=(
             "A lookup's cost grows with the logarithm of the network size, and a "
             "flood's grows linearly."

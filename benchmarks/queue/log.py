@@ -12,7 +12,7 @@ from tempfile import TemporaryDirectory
 from time import perf_counter
 from typing import Any, NamedTuple
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from benchmarks.timing import (
     Implementation,
     Work,
@@ -229,18 +229,10 @@ def measure(
         rows=[*rows.values()]
         or [{"workload": "one by one", "our log": rounded(our_rate.median)}],
         ratios=ratios,
-        goals=[
-            Goal(f"speed-up over {name}", ratios[name], limit)
-            for name, limit in GOALS.items()
-            if name in ratios
-        ],
         skipped=skipped,
         conclusion=conclusion(ratios),
         repetitions=repetitions,
     )
-
-
-GOALS = {"litequeue": 10.0, "Valkey, one by one": 5.0, "Valkey, synced": 1.0}
 
 
 def conclusion(ratios: dict[str, float]) -> str:

@@ -1,1 +1,1 @@
-"""Benchmarks of the hash ring and other placement algorithms."""
+"""Benchmarks of the hash ring."""

@@ -9,7 +9,7 @@ from importlib.metadata import version
 from importlib.util import find_spec
 from typing import Any
 
-from benchmarks.report import Goal, Report, Row, comparison, rounded
+from benchmarks.report import Report, Row, comparison, rounded
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.partitioning.hash_ring import HashRing, balance, crc
 
@@ -180,11 +180,6 @@ def measure(
             if "HashRing" not in other
         }
     max_load = rounded(balance(HashRing(names(nodes)), users(keys)).max_load)
-    goals = {
-        f"{DEFAULT}, {ONE}": 1.2,
-        f"{XXHASH}, {MANY}": 3.0,
-        f"{DEFAULT}, {BUILD}": 1.5,
-    }
     return Report(
         name="ring",
         title="hash ring implementations",
@@ -194,14 +189,6 @@ def measure(
         unit="keys looked up, or tokens built, per second of processor time",
         rows=rows,
         ratios=ratios,
-        goals=[
-            *(
-                Goal(f"speed-up over {name}", ratios[name], limit)
-                for name, limit in goals.items()
-                if name in ratios
-            ),
-            Goal("maximum load relative to the mean", max_load, 1.30, at_least=False),
-        ],
         skipped={
             name: why
             for candidates in by_workload.values()

@@ -6,7 +6,7 @@ from functools import partial
 
 from benchmarks.report import Report
 from benchmarks.services.harness import compare, reported_rate, served
-from benchmarks.storage.large_files import machine_load
+from benchmarks.timing import machine_load
 from lessons.ports import LOOPBACK
 from lessons.real import valkey
 from lessons.real.binaries import Binary

@@ -9,7 +9,7 @@ from contextlib import closing, suppress
 from http.client import HTTPConnection
 from pathlib import Path
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from benchmarks.services.harness import served
 from lessons.ports import LOOPBACK
 from lessons.real import Missing
@@ -72,9 +72,8 @@ def measure(
         raise Missing("This benchmark needs Linux's /proc.")
     costs = {name: start(chapter, path, *options) for name, options in METHODS.items()}
     separate, forked = costs.values()
-    savings = {
-        what: rounded(float(separate[what]) / float(forked[what])) for what in forked
-    }
+    time = "processor time (s)"
+    saving = rounded(float(separate[time]) / float(forked[time]))
     return Report(
         name="start_up",
         title="starting the user service",
@@ -84,11 +83,7 @@ def measure(
         ),
         unit="seconds of processor time, and megabytes",
         rows=[{"servers": name, **cost} for name, cost in costs.items()],
-        ratios={"one interpreter each": savings["processor time (s)"]},
-        goals=[
-            Goal(f"reduction factor of {what}", saving, 2.0, at_least=True)
-            for what, saving in savings.items()
-        ],
+        ratios={"one interpreter each": saving},
         conclusion="Forked servers share the modules that their parent has imported.",
         repetitions=1,
     )

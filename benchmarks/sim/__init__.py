@@ -1,1 +1,1 @@
-"""Benchmarks of the simulator's speed, memory use and trace size."""
+"""Benchmarks of the simulator's speed."""

@@ -4,14 +4,13 @@ from __future__ import annotations
 
 from functools import partial
 
-from benchmarks.report import Goal, Report, Row, rounded
+from benchmarks.report import Report, Row, rounded
 from benchmarks.sim import relay
 from benchmarks.timing import Implementation, time_all
 
 SIZES = (10_000, 100_000, 1_000_000)
 LONG = 10_000_000
 BASELINE = 100_000
-LIMIT = 1.5
 MAX_REPETITIONS = 3  # because the longest runs are slow
 
 
@@ -54,14 +53,6 @@ def measure(
         ),
         unit="microseconds of processor time per delivery",
         rows=rows,
-        goals=[
-            Goal(
-                f"cost at {largest:,} relative to {baseline:,}",
-                shares[largest],
-                LIMIT,
-                at_least=False,
-            )
-        ],
         conclusion=(
             f"A delivery in a run of {largest:,} costs {shares[largest]:g} times as "
             f"much as in one of {baseline:,}. The time is proportional to the number "

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from benchmarks.report import Goal, Report, comparison, describe_speedups
+from benchmarks.report import Report, comparison, describe_speedups
 from benchmarks.sim import relay, relay_simloop, relay_simpy
 from benchmarks.timing import Implementation, absent, present, time_all
 
@@ -12,7 +12,6 @@ DELIVERIES = 100_000
 STORE, BARE = "SimPy with Store", "SimPy, bare callback"
 DOCUMENTED = "SimPy with Store, as documented"
 DATAGRAMS, TIMERS = "simloop with datagrams", "simloop, bare timer"
-GOALS = {STORE: 5.0, BARE: 1.0, DATAGRAMS: 5.0}
 
 
 def implementations(deliveries: int) -> list[Implementation]:
@@ -43,11 +42,6 @@ def measure(repetitions: int, long: bool, deliveries: int = DELIVERIES) -> Repor
         unit="deliveries per second of processor time",
         rows=rows,
         ratios=ratios,
-        goals=[
-            Goal(f"speed-up over {other}", ratios[other], goal)
-            for other, goal in GOALS.items()
-            if other in ratios
-        ],
         skipped=absent(candidates),
         conclusion=conclusion(ratios),
         repetitions=repetitions,

@@ -9,7 +9,7 @@ from importlib import import_module
 from random import Random
 from typing import Any
 
-from benchmarks.report import Goal, Report, comparison
+from benchmarks.report import Report, comparison
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.node import MemoryDisk
 from lessons.storage.analytics_engine import AnalyticsSettings, Warehouse
@@ -23,7 +23,6 @@ CREATE = f"CREATE TABLE sales ({', '.join(f'{name} INTEGER' for name in NAMES)})
 QUERY = "SELECT shop, COUNT(*), SUM(amount) FROM sales WHERE day < 180 GROUP BY shop"
 SQLITE = "SQLite"
 DUCKDB = "DuckDB, 1 thread"
-GOALS = {SQLITE: 3.0, DUCKDB: 1.0}
 
 
 @cache
@@ -127,11 +126,6 @@ def measure(repetitions: int, long: bool, rows: int = ROWS) -> Report:
         unit="rows per second of processor time",
         rows=found,
         ratios=ratios,
-        goals=[
-            Goal(f"speed-up over {name}", ratios[name], limit)
-            for name, limit in GOALS.items()
-            if name in ratios
-        ],
         skipped=absent(candidates),
         conclusion=(
             "Our times include planning and decoding. The batch operators create a "

@@ -16,7 +16,7 @@ from statistics import median
 from tempfile import TemporaryDirectory
 from time import perf_counter, process_time, sleep
 
-from benchmarks.report import Goal, Report, Row, comparison, describe_speedups, rounded
+from benchmarks.report import Report, Row, comparison, describe_speedups, rounded
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.net import FolderDisk
 from lessons.storage.storage_engine import Engine, EngineOptions
@@ -28,12 +28,6 @@ PUTS, MERGES, GETS, SYNCS = (
     "lookups",
     "synced puts",
 )
-GOALS = {
-    f"plyvel, {PUTS}": 0.8,
-    f"rocksdict, {PUTS}": 1.0,
-    f"rocksdict, {GETS}": 0.7,
-    f"plyvel, {SYNCS}": 0.95,
-}
 MEMTABLE = EngineOptions().memtable_size
 FILTER = 10  # bits per key, for 1% false positives as in our engine
 Pairs = list[tuple[bytes, bytes]]
@@ -225,11 +219,6 @@ def measure(
         unit="rows per second of processor time",
         rows=found,
         ratios=ratios,
-        goals=[
-            Goal(f"speed-up over {name}", ratios[name], limit)
-            for name, limit in GOALS.items()
-            if name in ratios
-        ],
         skipped=absent(candidates),
         conclusion=(
             "With a sync after every put, the disk takes most of the time. Without "

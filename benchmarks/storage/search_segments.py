@@ -3,12 +3,21 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from random import Random
 
 from benchmarks.report import Report, rounded
-from benchmarks.storage.search import three_words
 from benchmarks.timing import Implementation, Work, time_all
 from lessons.storage.search import MatchQuery, search
 from lessons.storage.search.study.experiments import indexed, zipf_texts
+
+
+def three_words(count: int) -> list[str]:
+    """Generate queries of three words with log-uniform ranks from 10 to 5,000."""
+    rng = Random(2)
+    return [
+        " ".join(f"w{round(10 * 500 ** rng.random())}" for _ in range(3))
+        for _ in range(count)
+    ]
 
 
 def implementation(texts: dict[str, str], segments: int) -> Implementation:

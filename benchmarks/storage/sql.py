@@ -8,7 +8,7 @@ from functools import cache
 from importlib import import_module
 from typing import Any
 
-from benchmarks.report import Goal, Report, comparison
+from benchmarks.report import Report, comparison
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.storage.sql_engine import Database
 from lessons.storage.sql_engine.study.checks.scenarios import new_database, sql_values
@@ -95,11 +95,6 @@ def measure(repetitions: int, long: bool, rows: int = ROWS) -> Report:
         unit="input rows per second of processor time",
         rows=found,
         ratios=ratios,
-        goals=[
-            Goal(f"speed-up over {name}", ratios[name], limit)
-            for name, limit in GOALS.items()
-            if name in ratios
-        ],
         skipped=absent(candidates),
         conclusion=(
             f"Our speed is {summary}. "
@@ -108,6 +103,3 @@ def measure(repetitions: int, long: bool, rows: int = ROWS) -> Report:
         ),
         repetitions=repetitions,
     )
-
-
-GOALS = {SQLGLOT: 5.0, "SQLite": 0.05}

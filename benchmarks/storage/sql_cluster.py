@@ -3,14 +3,15 @@
 from __future__ import annotations
 
 import asyncio
+import re
 from collections.abc import Awaitable, Callable, Iterable, Iterator
 from functools import partial
 from pathlib import Path
 from random import Random
 from tempfile import TemporaryDirectory
 
-from benchmarks.report import Goal, Report, Row, rounded
-from benchmarks.storage.large_files import machine_load, peak_memory
+from benchmarks.report import Report, Row, rounded
+from benchmarks.timing import machine_load
 from lessons.net import ClusterDirectory, NodeServer, find
 from lessons.net.processes import Processes, wait_until_all_ready
 from lessons.node import Client
@@ -120,6 +121,13 @@ async def exercise(
     return costs
 
 
+def peak_memory(pid: int) -> float:
+    """Return a process's peak resident memory in MiB. This needs Linux."""
+    status = Path(f"/proc/{pid}/status").read_text(encoding="utf8")
+    (kibibytes,) = re.findall(r"VmHWM:\s*(\d+)", status)
+    return int(kibibytes) / 1024
+
+
 async def ours(path: Path, rows: int, transactions: int) -> tuple[Breakdown, float]:
     """Return the costs on our cluster, and its largest server's peak memory in MiB."""
     chapter = "distributed_sql"
@@ -168,7 +176,6 @@ def theirs(rows: int, transactions: int) -> Costs:
     return costs
 
 
-GOALS = {"point read": 15.0, "TPC-B": 35.0}
 CONCLUSION = (
     "A point read takes round trips to the SQL server, the oracle and a shard. A TPC-B "
     "transaction also locks each row, and replicates two records per shard to three "
@@ -199,10 +206,10 @@ def measure(
         }
         for name, seconds in costs.items()
     ]
-    goals = [Goal("peak MiB of a server", rounded(peak), 476, at_least=False)]
+    notes = [CONCLUSION, f"Our largest server peaked at {rounded(peak)} MiB."]
     for name, seconds in peer.items():
         ratio = rounded(costs[name] / seconds)
-        goals.append(Goal(f"{name}, times PostgreSQL", ratio, GOALS[name], False))
+        notes.append(f"Our {name} costs {ratio} times as much as PostgreSQL's.")
     return Report(
         name="sql_cluster",
         title="distributed SQL on processes",
@@ -214,8 +221,7 @@ def measure(
         ),
         unit="seconds of the servers' processor time",
         rows=table,
-        goals=goals,
         skipped=skipped,
-        conclusion=CONCLUSION,
+        conclusion=" ".join(notes),
         repetitions=1,
     )

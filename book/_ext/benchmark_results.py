@@ -34,13 +34,6 @@ def section(report: dict[str, Any]) -> Iterator[str]:
     rows = [[cell(row[column]) for column in first] for row in report["rows"]]
     yield from table([cell(column) for column in first], rows, numeric)
     yield from (escaped(report["conclusion"]), "")
-    for goal in report["goals"]:
-        outcome = "Goal met:" if goal["met"] else "**Goal missed:**"
-        bound = "at least" if goal["at_least"] else "at most"
-        yield (
-            f"- {outcome} {escaped(goal['what'])}. We measured "
-            f"{cell(goal['measured'])}, and aimed for {bound} {goal['limit']:,.10g}."
-        )
     for name, reason in report["skipped"].items():
         yield f"- Not run: {escaped(name)} ({escaped(reason)})."
     yield ""

@@ -16,63 +16,44 @@ import pytest
 from benchmarks import timing as harness
 from benchmarks.__main__ import main
 from benchmarks.autoscaling import overshoot
-from benchmarks.blockchain import stale, tries
-from benchmarks.cache import traces
+from benchmarks.blockchain import stale
 from benchmarks.catalogue import CATALOGUE, load
-from benchmarks.check import explore, isolation, linearizable, sweep
-from benchmarks.compute import stragglers, word_count
-from benchmarks.coordination import herd, tree
-from benchmarks.crdts import branches, counter, merging, sets, text
+from benchmarks.check import linearizable, sweep
+from benchmarks.compute import stragglers
+from benchmarks.coordination import herd
+from benchmarks.crdts import text
 from benchmarks.data_sync import traffic
 from benchmarks.deployment import peeking
-from benchmarks.edge import mqtt
 from benchmarks.failure_detection import detection
-from benchmarks.gateway import choices, circuit_breaker, rate_limiter
+from benchmarks.gateway import choices
 from benchmarks.lab import actions
-from benchmarks.learning import allreduce, canary
-from benchmarks.merkle_trees import trees
-from benchmarks.monitoring import histogram
+from benchmarks.learning import allreduce
 from benchmarks.net import one_by_one as net_one_by_one
 from benchmarks.net import periods, pysyncobj, sixty_four
 from benchmarks.net import pipelined as net_pipelined
 from benchmarks.page import boot
-from benchmarks.peer_to_peer import churn, hops, stores
-from benchmarks.queue import costs as queue_costs
+from benchmarks.peer_to_peer import hops
 from benchmarks.queue import log
-from benchmarks.raft import one_by_one, pipelined
-from benchmarks.report import RESULTS, Goal, Report, comparison, grid, rounded
-from benchmarks.ring import placements, ring
-from benchmarks.scheduler import cron, probes
+from benchmarks.raft import pipelined
+from benchmarks.report import RESULTS, Report, comparison, grid, rounded
+from benchmarks.ring import ring
+from benchmarks.scheduler import probes
 from benchmarks.services import pgbench, redis_benchmark, start_up
-from benchmarks.sim import growth, kernel, memory, player, register, sleepers
-from benchmarks.sketches import sketches
+from benchmarks.sim import growth, kernel
 from benchmarks.storage import (
     analytics,
     chunk_sizes,
-    deadlocks,
     engine,
-    engine_costs,
-    erasure,
-    gorilla,
-    graph,
-    large_files,
-    search,
     search_segments,
-    spatial,
     sql,
     sql_cluster,
     vector_graphs,
     vector_growth,
-    vectors,
 )
-from benchmarks.streams import checkpoints, windows
-from benchmarks.tasks import schedule
+from benchmarks.streams import checkpoints
 from benchmarks.timing import Implementation, Timing, UnequalWork, Work, time_all
-from benchmarks.tracing import spans
 from benchmarks.workflow import replays
-from lessons.agreement.raft.study.checks.schedules import MODEL_CHECKS
 from lessons.real import Missing
-from lessons.trace import Dropped, Faulted, Returned
 from tests.browser import chromium_path
 from tests.effort import long_only
 from tests.extras import without
@@ -80,72 +61,39 @@ from tools.site import HTML
 
 SMALL = {
     "kernel": partial(kernel.measure, deliveries=20_000),
-    "sleepers": partial(sleepers.measure, sleeps=5),
-    "memory": partial(memory.measure, deliveries=500),
     "growth": partial(growth.measure, sizes=(200, 400), baseline=200),
-    "player": partial(player.measure, seconds=0.3, rounds=1),
     "boot": partial(boot.measure, count=1),
     "lab": partial(actions.measure, actions=4, browser=False),
     "detection": partial(detection.measure, sizes={5: (1, 1)}),
     "sync_traffic": partial(traffic.measure, keys=20),
-    "merkle": partial(trees.measure, entries=64),
     "ring": partial(ring.measure, keys=500, nodes=5),
-    "placements": partial(placements.measure, keys=50, nodes=5),
     "dht_hops": partial(hops.measure, sizes=(20,), lookups=5),
-    "dht_churn": partial(churn.measure, seeds=1, peers=12, keys=2),
-    "dht_stores": partial(stores.measure, total=16, peers=4),
     "chain_stale": partial(stale.measure, blocks=5, miners=2),
-    "chain_tries": partial(tries.measure, tries=20_000),
-    "sketches": partial(sketches.measure, items=300),
-    "cache": partial(traces.measure, accesses=300),
     "engine": partial(engine.measure, rows=200, syncs=3),
-    "engine_costs": partial(engine_costs.measure, rows=50),
-    "search": partial(search.measure, documents=20, queries=30),
     "search_segments": partial(search_segments.measure, documents=8, counts=(1, 2)),
-    "gorilla": partial(gorilla.measure, rounds=1),
-    "graph": partial(graph.measure, people=20),
     "chunk_sizes": chunk_sizes.measure,
-    "vectors": partial(vectors.measure, count=100, queries=50),
     "vector_graphs": partial(vector_graphs.measure, count=50),
     "vector_growth": partial(vector_growth.measure, counts=(100,), queries=5),
     "analytics": partial(analytics.measure, rows=200),
-    "spatial": partial(spatial.measure, count=200, queries=100),
     "sql": partial(sql.measure, rows=200),
-    "deadlocks": partial(deadlocks.measure, transactions=400),
     "sql_cluster": partial(sql_cluster.measure, rows=50, transactions=3),
     "pgbench": partial(pgbench.measure, rows=20, transactions=2),
     "redis_benchmark": partial(redis_benchmark.measure, requests=64),
     "start_up": partial(start_up.measure, chapter="tracing", path="/"),
-    "large_files": partial(large_files.measure, sizes=(1 << 21,)),
-    "erasure": partial(erasure.measure, size=1 << 14),
-    "spans": partial(spans.measure, requests=20),
-    "histogram": partial(histogram.measure, observations=500),
     "queue": partial(log.measure, records=100, served=100),
-    "queue_costs": partial(queue_costs.measure, records=30),
-    "limiter": partial(rate_limiter.measure, requests=500),
-    "word_count": partial(word_count.measure, total=2000, processes=False),
     "stragglers": partial(stragglers.measure, seeds=1, tasks=10),
     "allreduce": partial(allreduce.measure, sizes=(10,), max_workers=4),
-    "canary": partial(canary.measure, trials=2),
-    "breaker": partial(circuit_breaker.measure, calls=500),
     "choices": partial(choices.measure, requests=100),
     "peeking": partial(peeking.measure, trials=2),
     "overshoot": partial(overshoot.measure, seconds=60),
-    "stream_windows": partial(windows.measure, events=500),
     "stream_checkpoints": partial(checkpoints.measure, periods=(0.1,)),
-    "schedule": partial(schedule.measure, tasks=100),
-    "cron": partial(cron.measure, moments=50),
     "probes": partial(probes.measure, workers=8, tasks=2, jobs=20),
     "replays": partial(replays.measure, sizes=(3,)),
-    "mqtt": partial(mqtt.measure, messages=20),
     "herd": partial(herd.measure, sizes=(3,)),
-    "tree": partial(tree.measure, total=20),
-    "raft_one_by_one": partial(one_by_one.measure, total=20),
     "raft_pipelined": partial(pipelined.measure, total=50),
     "net_one_by_one": partial(net_one_by_one.measure, total=5),
     "net_64": partial(sixty_four.measure, total=70, only="lessons"),
     "net_pipelined": partial(net_pipelined.measure, total=100, only="lessons"),
-    "isolation": partial(isolation.measure, sizes=(50, 100), baseline=50),
     "linearizable": partial(
         linearizable.measure,
         kinds=[
@@ -153,12 +101,7 @@ SMALL = {
         ],
     ),
     "sweep": partial(sweep.measure, seeds=2),
-    "explore": partial(explore.measure, designs=MODEL_CHECKS[1:2]),
     "crdt_text": partial(text.measure, count=2_000),
-    "crdt_branches": partial(branches.measure, count=300),
-    "crdt_counter": partial(counter.measure, count=500),
-    "crdt_set": partial(sets.measure, count=200),
-    "crdt_merge": partial(merging.measure, count=200),
 }
 KEYS = {
     "name",
@@ -169,7 +112,6 @@ KEYS = {
     "conclusion",
     "repetitions",
     "ratios",
-    "goals",
     "skipped",
     "python",
 }
@@ -251,18 +193,6 @@ def test_a_missing_library_is_skipped_with_a_reason() -> None:
     }
 
 
-def test_a_goal_is_a_lower_or_an_upper_bound() -> None:
-    assert str(Goal("times peer", 5.2, 5.0)) == "times peer: 5.2, goal at least 5: met"
-    assert (
-        str(Goal("times peer", 4.9, 5.0)) == "times peer: 4.9, goal at least 5: missed"
-    )
-    assert (
-        str(Goal("bytes", 185, 400, at_least=False))
-        == "bytes: 185, goal at most 400: met"
-    )
-    assert not Goal("bytes", 401, 400, at_least=False).met
-
-
 @pytest.mark.parametrize(
     ("value", "short"),
     [(123456.7, 123000), (4.5678, 4.57), (0.98765, 0.988), (185.4, 185), (1.0, 1)],
@@ -294,8 +224,6 @@ def test_a_benchmark_runs_and_writes_a_valid_result(name: str, tmp_path: Path) -
         report: Report = SMALL[name](1, False)
     except Missing as missing:
         without("servers", missing)
-    if name == "kernel" and not report.ratios:
-        pytest.skip("SimPy is not installed")
     assert report.write(tmp_path).name == f"{name}.json"
     check_document(
         name, json.loads((tmp_path / f"{name}.json").read_text(encoding="utf8"))
@@ -304,6 +232,8 @@ def test_a_benchmark_runs_and_writes_a_valid_result(name: str, tmp_path: Path) -
         report.workload.split()[0] in report.text()
         and report.conclusion.split()[-1] in report.text()
     )
+    if absent := [why for why in report.skipped.values() if "package" in why]:
+        pytest.skip(f"only partly compared: {absent[0]}")
 
 
 @pytest.mark.parametrize("name", CATALOGUE)
@@ -327,8 +257,6 @@ def check_document(name: str, document: dict[str, Any]) -> None:
     assert all(
         math.isfinite(ratio) and ratio > 0 for ratio in document["ratios"].values()
     )
-    for goal in document["goals"]:
-        assert set(goal) == {"what", "measured", "limit", "at_least", "met"}
     assert (
         re.fullmatch(r"3\.\d+\.\d+\S*", document["python"])
         and document["repetitions"] >= 1
@@ -353,10 +281,10 @@ def test_the_command_lists_the_benchmarks(capsys: pytest.CaptureFixture[str]) ->
 def test_the_command_writes_to_the_given_directory(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setattr(sleepers, "measure", SMALL["sleepers"])
-    main(["sleepers", "--repetitions", "1", "--results", str(tmp_path)])
-    assert [path.name for path in tmp_path.iterdir()] == ["sleepers.json"]
-    assert "timeouts per second, median" in capsys.readouterr().out
+    monkeypatch.setattr(growth, "measure", SMALL["growth"])
+    main(["growth", "--repetitions", "1", "--results", str(tmp_path)])
+    assert [path.name for path in tmp_path.iterdir()] == ["growth.json"]
+    assert "microseconds per delivery" in capsys.readouterr().out
 
 
 @pytest.mark.parametrize(
@@ -390,26 +318,11 @@ def test_pysyncobj_intervals_are_tuned_for_every_deployment(
     assert rows == list(pysyncobj.PLACES)
 
 
-def test_the_chapter_like_run_has_faults_losses_and_operations_that_return() -> None:
-    trace = register.trace(1.0)
-    assert [fault.name for fault in trace.only(Faulted)] == [
-        "crash",
-        "restart",
-        "partition",
-        "heal",
-    ]
-    assert {"loss", "partition", "down"} <= {
-        drop.reason for drop in trace.only(Dropped)
-    }
-    assert {each.outcome for each in trace.only(Returned)} >= {"ok"}
-
-
 def test_a_benchmark_without_its_library_is_skipped_and_the_next_one_runs(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, capsys: pytest.CaptureFixture[str]
 ) -> None:
-    monkeypatch.setitem(sys.modules, "zfec.easyfec", None)
-    monkeypatch.setattr(erasure, "measure", SMALL["erasure"])
-    monkeypatch.setattr(sleepers, "measure", SMALL["sleepers"])
-    main(["erasure", "sleepers", "--repetitions", "1", "--results", str(tmp_path)])
-    assert "Skipped erasure" in capsys.readouterr().out
-    assert [path.name for path in tmp_path.iterdir()] == ["sleepers.json"]
+    monkeypatch.setitem(sys.modules, CATALOGUE["ring"], None)
+    monkeypatch.setattr(growth, "measure", SMALL["growth"])
+    main(["ring", "growth", "--repetitions", "1", "--results", str(tmp_path)])
+    assert "Skipped ring" in capsys.readouterr().out
+    assert [path.name for path in tmp_path.iterdir()] == ["growth.json"]

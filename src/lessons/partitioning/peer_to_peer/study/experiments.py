@@ -11,16 +11,14 @@ from typing import Any
 from lessons.node.validation import require
 from lessons.partitioning.peer_to_peer import (
     NodeLookup,
-    Peer,
     PeerOptions,
     id_of,
     nearest,
 )
 from lessons.partitioning.peer_to_peer.messages import FindValue
 from lessons.partitioning.peer_to_peer.node_id import BITS
-from lessons.partitioning.peer_to_peer.options import HOUR
 from lessons.partitioning.peer_to_peer.study.checks.common import STEADY, addresses
-from lessons.partitioning.peer_to_peer.study.checks.invariants import members, perform
+from lessons.partitioning.peer_to_peer.study.checks.invariants import perform
 from lessons.partitioning.peer_to_peer.study.checks.naive import FloodingNode, Query
 from lessons.partitioning.peer_to_peer.study.checks.scenarios import settled
 from lessons.sim import Simulation
@@ -150,20 +148,3 @@ def found_after(
         met = {initiator, *network.lookup(initiator, target, set(failed)).result}
         found += not met.isdisjoint(nearest(network.names, target, k))
     return found / keys
-
-
-def halvings(peer_class: type[Peer], seed: int, count: int = 24, keys: int = 20) -> int:
-    """Count the keys that survive 3 hours in which half the peers crash each hour."""
-    names = addresses(count, seed)
-    sim = settled(names, PeerOptions(k=6), peer_class)
-    for number in range(keys):
-        perform(sim, names[0], methodcaller("put", f"song {number}", "la"))
-    for _ in range(3):
-        leaving = list(members(sim))[1::2]
-        for name in leaving:
-            sim.run(sim.now + HOUR / len(leaving))
-            sim.faults.crash(name)
-    return sum(
-        perform(sim, names[0], methodcaller("get", f"song {number}")) == "la"
-        for number in range(keys)
-    )

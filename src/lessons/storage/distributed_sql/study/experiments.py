@@ -1,17 +1,13 @@
-"""Measures deadlock rates, the latency of a commit, and data loss in a failover."""
+"""Measures the latency of a commit, and data loss in a failover."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
 from itertools import permutations
-from random import Random
 from typing import Any
 
 from lessons.sim import Constant, Link, Network, Simulation
 from lessons.storage.distributed_sql import partitioned
-from lessons.storage.distributed_sql.data.lock_manager import LockManager
-from lessons.storage.distributed_sql.deadlocks import choose_victim
-from lessons.storage.distributed_sql.messages import TxId
 from lessons.storage.distributed_sql.study.checks.histories import committed_in
 from lessons.storage.distributed_sql.study.checks.schedules import (
     add_schedule,
@@ -22,42 +18,6 @@ from lessons.storage.distributed_sql.study.checks.world import (
     FIXED_LATENCY,
     database,
 )
-
-
-def deadlock_rate(
-    locks: int, transactions: int, sessions: int = 10, rows: int = 1000, seed: int = 1
-) -> float:
-    """Return the fraction of transactions that are aborted to break a deadlock.
-
-    Each locks ``locks`` random rows in a lock manager, without a network.
-    """
-    rng = Random(seed)
-    table = LockManager()
-    started = victims = 0
-    wanted: dict[TxId, list[int]] = {}
-    while started < transactions:
-        while len(wanted) < sessions:
-            started += 1
-            wanted[TxId("", "", started)] = rng.sample(range(rows), locks)
-        tx = rng.choice(list(wanted))
-        if table.is_waiting(tx) or (
-            wanted[tx] and table.acquire(tx, b"%d" % wanted[tx].pop(), "X", 0.0)
-        ):
-            continue
-        if not table.is_waiting(tx):
-            table.release(tx)
-            del wanted[tx]
-            continue
-        while victim := choose_victim(wait[:2] for wait in table.waits()):
-            table.release(victim)
-            del wanted[victim]
-            victims += 1
-    return victims / started
-
-
-def predicted_deadlock_rate(locks: int, sessions: int = 10, rows: int = 1000) -> float:
-    """Return the probability of a deadlock, according to Gray et al. 1996."""
-    return sessions * locks**4 / (4 * rows**2)
 
 
 def distant_replicas(names: Sequence[str]) -> Simulation:
