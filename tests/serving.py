@@ -260,10 +260,10 @@ def page_commands(chapter: str) -> str:
     return "".join(commands)
 
 
-def guide_block(heading: str) -> str:
-    """Return the first code block under a heading of "Connecting real clients"."""
-    page = (ROOT / "book" / "serve.md").read_text("utf8")
-    _, section = page.split(f"\n### {heading}\n")
+def guide_block(chapter: str) -> str:
+    """Return the first code block of the extra section of a reference page."""
+    page = (ROOT / "book" / "reference" / f"{chapter}.md").read_text("utf8")
+    _, section = page.split("\n## ")
     return section.split("```")[1].partition("\n")[2]
 
 

@@ -1,7 +1,7 @@
 """Generate reference pages from the code, and link each chapter to its own.
 
 - ``{chapter-reference}`` fills the page ``book/reference/<chapter>.md``. Its content is
-  the list of the package's limits.
+  the list of the package's limits, followed by any ``##`` sections on its cluster.
 - ``{chapter-packages}`` lists those pages.
 - ``{exports} package`` documents the names in its content. Without content, it
   documents the package's exports that the page has not listed yet.
@@ -16,6 +16,7 @@ from dataclasses import is_dataclass
 from enum import Enum
 from functools import cache, cached_property
 from importlib import import_module
+from itertools import takewhile
 from types import FunctionType, ModuleType
 from typing import Any, get_origin
 
@@ -304,7 +305,9 @@ class ChapterReference(MarkdownDirective):
         yield ""
         yield from ("```{eval-rst}", f".. automodule:: {chapter.package}", "```")
         yield from client_example(chapter.slug)
-        yield from ("", "## Limits", "", *self.content, "", "## Faults", "")
+        limits = list(takewhile(lambda line: not line.startswith("## "), self.content))
+        yield from ("", *self.content[len(limits) :])
+        yield from ("", "## Limits", "", *limits, "", "## Faults", "")
         suite = declaration(
             f"{chapter.part}/{chapter.slug}", "checks.faults", "FAULT_SUITE"
         )

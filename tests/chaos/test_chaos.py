@@ -448,7 +448,9 @@ def test_the_chaos_command_runs_and_checks_an_experiment(
     assert (
         main(["chaos", "replicated_kv", "--nodes", "3", "--clients", "2", *where]) == 0
     )
-    assert "2 faults and repairs" in capsys.readouterr().out
+    output = capsys.readouterr().out
+    assert "2 faults and repairs" in output
+    assert output.endswith("passed: recovers, is_linearizable, nothing_lost.\n")
     assert find("replicated_kv").servers(3) == tuple(
         ClusterDirectory.read(tmp_path / "c").addresses
     )

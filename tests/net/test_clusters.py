@@ -444,6 +444,7 @@ def test_sigterm_shuts_a_cluster_down_cleanly(tmp_path: Path) -> None:
             ["cluster", "raft", "--nodes", "0", "--at", "new"],
             "number of nodes is 0: it must be 1 or more",
         ),
+        (["status"], "No cluster was started from this directory"),
         (["status", "new"], "has no cluster"),
         (["node", "--at", "new", "--name", "n1"], "has no cluster"),
     ],

@@ -62,6 +62,28 @@ def test_an_open_folder_is_locked(tmp_path: Path) -> None:
     disk.close()
 
 
+def test_a_dropped_disk_releases_its_folder_and_its_files(tmp_path: Path) -> None:
+    open_files = []
+    for count in range(3):
+        disk = FolderDisk("n1", str(tmp_path))
+        assert disk.read("log") == b"x" * count
+        disk.append("log", b"x")
+        open_files.append(len(os.listdir("/dev/fd")))
+        disk.on_sync_failure = lambda error, cycle=disk: None
+        del disk
+    assert open_files[-1] <= open_files[0]
+
+
+def test_a_second_close_leaves_the_next_disk_locked(tmp_path: Path) -> None:
+    old = FolderDisk("n1", tmp_path)
+    old.close()
+    new = FolderDisk("n1", tmp_path)
+    old.close()
+    with pytest.raises(StorageLocked):
+        FolderDisk("n1", tmp_path)
+    new.close()
+
+
 def test_a_full_disk_refuses_a_write_and_leaves_no_part_of_it(
     tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:

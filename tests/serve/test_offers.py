@@ -65,7 +65,7 @@ def test_a_trigger_reaches_a_webhook_through_a_crash(
 ) -> None:
     edge.require("curl")
     web.status = 503
-    script = guide_block("Edge triggers and webhooks").replace(":1884", f":{edge.port}")
+    script = guide_block("edge").replace(":1884", f":{edge.port}")
     assert "68.0" in edge.shell(script.replace(":8001", f":{web.server_port}"))
     wait_until(lambda: web.requests, "the first attempt")
     edge.shell("lessons kill gateway")
@@ -98,7 +98,7 @@ def test_the_edge_refuses_bad_http_requests(edge: Served) -> None:
 
 
 def test_the_registry_probes_a_real_server(web: WebServer, tmp_path: Path) -> None:
-    code = guide_block("Health probes").replace("8001", str(web.server_port))
+    code = guide_block("service_registry").replace("8001", str(web.server_port))
     with serving("service_registry", tmp_path) as served:
         run_python(served, code)
     assert ("GET", "/", b"") in web.requests
@@ -111,16 +111,15 @@ def test_the_scheduler_runs_every_kind_of_task(
     environment["LESSONS_HOOK_URL"] = f"http://{LOOPBACK}:{web.server_port}/done"
     monkeypatch.setattr(harness, "shell_environment", lambda *_: environment)
     with serving("scheduler", tmp_path) as served:
-        output = run_python(
-            served, guide_block("Scheduled HTTP requests, SQL and commands")
-        )
+        output = run_python(served, guide_block("scheduler"))
     assert "[[42]]" in output and "Filesystem" in output
     assert ("POST", "/done", b"") in web.requests
 
 
 def test_a_stream_job_reads_and_writes_files(tmp_path: Path) -> None:
     with serving("stream_processing", tmp_path) as served:
-        run_python(served, guide_block("Streams in files"))
+        for _ in range(2):
+            run_python(served, guide_block("stream_processing"))
         files = served.directory / "files"
         (files / "log-in").mkdir(parents=True)
         for name in ("0.jsonl", "1.jsonl"):

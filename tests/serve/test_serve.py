@@ -149,6 +149,7 @@ def test_a_server_whose_disk_has_vanished_stays_down(tmp_path: Path) -> None:
         connect(served.directory, KVClient) as cluster,
     ):
         wait_until(lambda: refusal in served.output, "the explanation")
+        assert ".started" not in served.output  # An empty follower would not catch up.
         assert cluster.run(cluster.node.get("colour")) == "blue"
         assert "n1" not in cluster.running()
         for command in ("restart", "status"):

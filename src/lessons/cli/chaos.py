@@ -50,6 +50,9 @@ def chaos(
         outcome = asyncio.run(experiment.run(faults, soak.finish))
     violations = [found for check in soak.final_checks for found in check(outcome)]
     code = _report(outcome, violations)
+    if code is Exit.OK:
+        names = (getattr(check, "__name__", "unnamed") for check in soak.final_checks)
+        echo(f"All checks passed: {', '.join(names)}.")
     if violations:
         echo(f"The servers' logs are in {path / 'logs'}")
     elif at is None:

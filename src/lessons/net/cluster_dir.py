@@ -174,6 +174,12 @@ class ClusterDirectory:
         Raises:
             UnknownCluster: If the directory contains no cluster.
         """
+        check_platform()
+        if at is None and not (default_path() / CONFIG).exists():
+            raise UnknownCluster(
+                "No cluster was started from this directory. Change to the one where "
+                "`lessons serve` or `lessons cluster` runs, or use --at."
+            )
         return cls.read(default_path() if at is None else Path(at))
 
     @property
@@ -209,8 +215,7 @@ class ClusterDirectory:
                     "servers still rely on its votes and acknowledgements, so an empty "
                     f"{name} could make them discard committed data. Put "
                     f"{journal.parent} back, or stop the cluster and delete "
-                    f"{self.path} to start afresh. To start {name} empty and accept "
-                    f"that risk, delete {marker}."
+                    f"{self.path} to start afresh."
                 )
         return lost
 

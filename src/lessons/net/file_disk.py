@@ -28,7 +28,8 @@ class FolderDisk(JournalDisk):
 
     Args:
         owner: The name of the node, for error messages.
-        folder: The data directory. It is created if necessary, and locked.
+        folder: The data directory. It is created if necessary, and locked until the
+            disk is closed or nothing refers to it. Closing a store leaves it open.
         values: The codec for the table, needed if it holds messages or enums.
         asked: Never called. It is accepted for compatibility with ``JournalDisk``.
 
@@ -40,10 +41,11 @@ class FolderDisk(JournalDisk):
     def __init__(
         self,
         owner: str,
-        folder: Path,
+        folder: str | Path,
         values: Values | None = None,
         asked: Callable[[], None] | None = None,
     ) -> None:
+        folder = Path(folder)
         self._files_dir = folder / "files"
         self._files_dir.mkdir(parents=True, exist_ok=True, mode=0o700)
         self._open: dict[str, int] = {}
@@ -57,6 +59,7 @@ class FolderDisk(JournalDisk):
             values or Values(_no_message, _no_message),
             asked or (lambda: None),
         )
+        self._resources.callback(_close_all, self._open)
 
     def _path(self, name: str) -> Path:
         safe = quote(name, safe="")
@@ -175,6 +178,11 @@ class FolderDisk(JournalDisk):
         for name in list(self._open):
             self._close_file(name)
         super().close()
+
+
+def _close_all(files: dict[str, int]) -> None:
+    for file in files.values():
+        os.close(file)
 
 
 def _no_message(*given: Any) -> Any:

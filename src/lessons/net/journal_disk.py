@@ -10,9 +10,12 @@ space is therefore reserved, so that a node can still do these things on a full 
 
 from __future__ import annotations
 
+import gc
 import json
 import os
+import weakref
 from collections.abc import Callable, Iterator, Sequence
+from contextlib import ExitStack
 from pathlib import Path
 from struct import Struct
 from types import ModuleType
@@ -79,8 +82,16 @@ class JournalDisk(Store):
         self.lives = 0  # the number of times this directory has been opened
         self.unsynced = False
         folder.mkdir(parents=True, exist_ok=True, mode=0o700)
-        self._lock = locked(folder)
+        self._resources = ExitStack()
+        weakref.finalize(self, self._resources.close).atexit = False
+        try:
+            lock = locked(folder)
+        except StorageLocked:
+            gc.collect()  # The holder may be a disk that nothing refers to any more.
+            lock = locked(folder)
+        self._resources.callback(os.close, lock)
         self._journal = Journal(folder)
+        self._resources.callback(self._journal.close)
         self.folder = folder
         self._reserve = Reserve(folder)
         self._live_size = 0  # the journal's size when it last held no obsolete records
@@ -196,8 +207,7 @@ class JournalDisk(Store):
 
     def close(self) -> None:
         """Close the journal and unlock the directory."""
-        self._journal.close()
-        os.close(self._lock)
+        self._resources.close()
 
     # Record format: a type letter, followed by the change
 
@@ -273,6 +283,7 @@ def locked(folder: Path) -> int:
         os.close(handle)
         raise StorageLocked(
             f"{folder} is in use by another process, or by a disk that is still open "
-            "in this one: stop that process, close that disk, or choose another folder"
+            "in this one: stop that process, close that disk (or `del` the store that "
+            "uses it), or choose another folder"
         ) from None
     return handle

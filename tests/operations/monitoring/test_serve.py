@@ -124,7 +124,7 @@ def test_an_expensive_query_delays_no_other_client(served, api) -> None:
 
 def test_a_new_rule_fires_and_is_listed_everywhere(served, api) -> None:
     served.require("curl")
-    served.shell(guide_block("Monitoring").replace("9091", str(served.port)))
+    served.shell(guide_block("monitoring").replace("9091", str(served.port)))
     wait_until(lambda: "HostIsUp" in api.get("alerts").text, "the alert")
     (group,) = api.get("rules").json()["data"]["groups"]
     states = {rule["name"]: rule.get("state") for rule in group["rules"]}

@@ -8,7 +8,8 @@ import pytest
 from hypothesis import given
 from hypothesis import strategies as st
 
-from lessons.storage.distributed_sql import partitioned
+from lessons.agreement.transactions.messages import COMMITTING
+from lessons.storage.distributed_sql import RetryTransaction, partitioned
 from lessons.storage.distributed_sql.study.checks.naive import AbortsWithoutAsking
 from tests.effort import LONG
 from tests.generated import generated
@@ -111,3 +112,22 @@ def test_no_conflict_with_an_acknowledged_commit(script: str, is_queued: bool) -
     second = bench.blocked("alice", "COMMIT")
     bench.sim.faults.resume("s4")
     bench.wait(second)
+
+
+def test_no_write_skew_while_the_commit_point_is_replicated() -> None:
+    bench = Bench(shards=partitioned([("s1", "s2")]))
+    bench("alice", "CREATE TABLE t (id INT PRIMARY KEY, v INT)")
+    bench("alice", "INSERT INTO t VALUES (1, 1), (2, 1)")
+    bench("alice", "BEGIN; SELECT * FROM t; UPDATE t SET v = 0 WHERE id = 1")
+    bench("bob", "BEGIN; SELECT * FROM t; UPDATE t SET v = 0 WHERE id = 2")
+    home = bench.node("s1")
+    records = home.tx_records[home.shards[0].name]
+    first = bench.start(bench.session("alice").run("COMMIT"))
+    while not any(each.record.state == COMMITTING for each in records.values()):
+        bench.sim.step()
+    bench.sim.faults.pause("s2")  # Alice's rows are not in the store yet.
+    second = bench.blocked("bob", "COMMIT")
+    bench.sim.faults.resume("s2")
+    bench.wait(first)
+    with pytest.raises(RetryTransaction):
+        bench.wait(second)

@@ -253,6 +253,24 @@ def test_upgrade_deadlock_aborts_the_younger_transaction() -> None:
         sql.wait(younger)
 
 
+@pytest.mark.parametrize("mode", ["SHARE", "EXCLUSIVE"])
+def test_lock_table_conflicts_only_once_the_snapshot_is_fixed(mode: str) -> None:
+    sql = Bench()
+    lock = f"LOCK TABLE accounts IN {mode} MODE"
+    sql("alice", "SET snapshot_at = 'first_query'")
+    sql("alice", "BEGIN")
+    sql("bob", f"BEGIN; {CREDIT}")
+    waiting = sql.blocked("alice", lock)
+    sql("bob", "COMMIT")
+    sql.wait(waiting)
+    assert sql("alice", BALANCES) == sql("bob", BALANCES)
+
+    sql("alice", f"COMMIT; BEGIN; {BALANCES}")
+    sql("bob", CREDIT)
+    with pytest.raises(RetryTransaction, match="since the snapshot"):
+        sql("alice", lock)
+
+
 def test_six_lock_blocks_writers_until_the_lock_timeout() -> None:
     sql = Bench(limits=SqlLimits(lock_timeout=0.3))
     sql("alice", f"BEGIN; LOCK TABLE accounts IN SHARE MODE; {DEBIT}")

@@ -228,7 +228,9 @@ class SqlConnection:
                 del self.savepoints[self._find_savepoint(name) :]
             case commands.LockTable(name, mode, nowait):
                 lock_mode = "S" if mode == "share" else "X"
-                await self.current().lock_table(name, lock_mode, wait=not nowait)
+                tx = self.current()
+                refresh = self._is_snapshot_pending(tx)
+                await tx.lock_table(name, lock_mode, wait=not nowait, refresh=refresh)
             case commands.Set(name, value):
                 self.set(name, value)
             case commands.Show(name):
@@ -315,10 +317,13 @@ class SqlConnection:
         await self.commit()
         return result
 
+    def _is_snapshot_pending(self, tx: SqlTransaction) -> bool:
+        is_deferred = self.settings.get(SNAPSHOT_AT) == "first_query"
+        return is_deferred and tx.level.one_snapshot and not tx.has_executed
+
     async def _start_query(self, tx: SqlTransaction) -> None:
         """Fix the isolation level and the snapshot, even if no table will be read."""
-        is_deferred = self.settings.get(SNAPSHOT_AT) == "first_query"
-        if is_deferred and tx.level.one_snapshot and not tx.has_executed:
+        if self._is_snapshot_pending(tx):
             await tx.refresh_snapshot()
         tx.has_executed = True
 

@@ -392,12 +392,15 @@ class SqlTransaction:
         self.lock_epochs[shard] = reply.lock_epoch
         return reply
 
-    async def lock_table(self, name: str, mode: str, wait: bool) -> None:
-        """Lock a whole table at every shard, or raise ``SqlError``."""
+    async def lock_table(self, name: str, mode: str, wait: bool, refresh: bool) -> None:
+        """Lock a whole table at every shard, or raise ``SqlError``.
+
+        With ``refresh``, a changed row moves the snapshot instead of conflicting.
+        """
         self._check_writable()
         locks = {encode_key(self.schema.table(name).number): mode}
         while (reply := await self.lock(locks, {}, wait)).stale:
-            await self.restart_statement()
+            await (self.refresh_snapshot() if refresh else self.restart_statement())
         if reply.busy:
             raise LockNotAvailable(f"another transaction holds a lock on {name}")
 
