@@ -108,12 +108,15 @@ def pytest_make_collect_report(collector: pytest.Collector) -> Any:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Keep the tests of the chapter in LESSONS_ONLY, and put slow files first."""
-    chapter = os.environ.get("LESSONS_ONLY", "")
+    """Keep the tests of the chapters in LESSONS_ONLY, and put slow files first."""
+    chapters = os.environ.get("LESSONS_ONLY", "").split(" ")
     items[:] = [
         item
         for item in items
-        if concerns(chapter, item.nodeid, bool(item.get_closest_marker("extended")))
+        if any(
+            concerns(chapter, item.nodeid, bool(item.get_closest_marker("extended")))
+            for chapter in chapters
+        )
     ]
     items.sort(key=_starting_order)  # Stable, so a file's tests keep their order.
 

@@ -11,6 +11,7 @@ import shutil
 import subprocess
 import sys
 from collections.abc import Callable
+from difflib import get_close_matches
 
 from tools import environment
 from tools.environment import ROOT
@@ -53,6 +54,19 @@ def option(name: str, default: str = "") -> str:
     return os.environ.get(name) or default
 
 
+def notebook_named(name: str) -> str:
+    """Turn raft, agreement/raft or that notebook's path into "agreement/raft"."""
+    folder = ROOT / "notebooks"
+    known = {}
+    for path in [*folder.glob("*.ipynb"), *folder.glob("[!.]*/*.ipynb")]:
+        full = path.relative_to(folder).with_suffix("").as_posix()
+        known.update(dict.fromkeys([path.stem, full, f"notebooks/{full}.ipynb"], full))
+    if name not in known:
+        (example,) = get_close_matches(name, known, n=1) or ["raft"]
+        sys.exit(f"ONLY={name} is not a chapter. Try ONLY={example}.")
+    return known[name]
+
+
 def module(*arguments: str) -> list[str]:
     """Return the command that runs ``python -m`` in the virtual environment."""
     return [environment.python(), "-m", *arguments]
@@ -76,17 +90,16 @@ def pytest(*arguments: str) -> list[str]:
 
 
 def run_tier(tier: int) -> None:
-    """Run one tier of tests in parallel, for all chapters or the one in ONLY."""
+    """Run one tier of tests in parallel, for all chapters or those in ONLY."""
     # The second tier gets a spare worker, because many of its tests wait for a server.
     spare = 1 if tier == 2 else 0
     workers = option("JOBS", str(min((os.cpu_count() or 1) + spare, 8)))
     arguments = [f"--tier={tier}", "--quiet", "-rfE", f"--numprocesses={workers}"]
     arguments += ["--dist=loadfile", "--no-loadscope-reorder"]
     arguments += [f"--skipped={SKIPPED_LIST}", f"--second-try={RETRY_LIST}"]
-    if chapter := option("ONLY"):
-        own = [f"tests/{chapter}", f"notebooks/{chapter}.ipynb"]
-        if not any(map(os.path.exists, own)):
-            sys.exit(f"ONLY={chapter} is not a chapter. Try ONLY=agreement/raft.")
+    if chosen := option("ONLY").split():
+        own = [f"tests/{name}" for name in chosen]
+        own += [f"notebooks/{name}.ipynb" for name in chosen]
         arguments += filter(os.path.exists, [*own, *SHARED_TESTS])
     RETRY_LIST.parent.mkdir(exist_ok=True)
     RETRY_LIST.unlink(missing_ok=True)
@@ -111,14 +124,14 @@ def book() -> None:
 
 @task
 def site() -> None:
-    """Build the book into _build/html without serving it"""
+    """Build the book into _build/html without serving it (BOOK_REPOSITORY=URL)"""
     environment.ensure("reader")
     run("tools.site", "build")
 
 
 @task
 def slides() -> None:
-    """Write a slide deck for each chapter to _build/slides (ONLY=agreement/raft)"""
+    """Write a slide deck for each chapter to _build/slides (ONLY=raft)"""
     environment.ensure("reader")
     run("tools.slides", *option("ONLY").split())
 
@@ -140,7 +153,7 @@ def lab() -> None:
 
 @task
 def test() -> None:
-    """Run lint, types, tests and notebooks (ONLY=agreement/raft for one chapter)"""
+    """Run lint, types, tests and notebooks (ONLY=raft for one chapter)"""
     environment.ensure("test")
     check_style()
     # mypy uses a single core, so it runs beside the tests instead of before them.
@@ -184,9 +197,9 @@ def lint() -> None:
 
 @task
 def notebooks() -> None:
-    """Run the notebooks and store their outputs (ONLY=agreement/raft)"""
+    """Run the notebooks and store their outputs (ONLY=raft)"""
     environment.ensure("full")
-    chosen = [f"notebooks/{option('ONLY')}.ipynb"] if option("ONLY") else []
+    chosen = [f"notebooks/{name}.ipynb" for name in option("ONLY").split()]
     run("tools.notebooks", "run", *chosen)
 
 
@@ -259,7 +272,7 @@ def platforms() -> None:
 
 @task
 def smoke() -> None:
-    """Run a few notebooks and a project, on any platform (ONLY=agreement/raft)"""
+    """Run a few notebooks and a project, on any platform (ONLY=raft)"""
     environment.ensure("reader")
     os.environ["PYTHONUTF8"] = "0"  # A reader's own commands run without it.
     run("tests.smoke", *option("ONLY").split())
@@ -267,9 +280,9 @@ def smoke() -> None:
 
 @task
 def portability() -> None:
-    """Run the smoke test in other environments (ONLY=newest, colab or wine)"""
+    """Run the smoke test in other environments (ON=newest, colab or wine)"""
     environment.ensure("reader")
-    run("tools.portability", *option("ONLY").split())
+    run("tools.portability", *option("ON").split())
 
 
 @task
@@ -305,7 +318,8 @@ def configure_children() -> None:
     # The tests use every core already, and idle BLAS threads spin.
     os.environ.setdefault("OPENBLAS_NUM_THREADS", "1")
     os.environ["PATH"] = f"{environment.scripts()}{os.pathsep}{option('PATH')}"
-    os.environ["LESSONS_ONLY"] = option("ONLY")
+    chosen = " ".join(map(notebook_named, option("ONLY").split()))
+    os.environ["ONLY"] = os.environ["LESSONS_ONLY"] = chosen
 
 
 def main(arguments: list[str]) -> None:

@@ -6,6 +6,7 @@ import ast
 import asyncio
 import logging
 import re
+import shutil
 import subprocess
 import sys
 from functools import cache
@@ -451,6 +452,8 @@ OUR_TEXT = (
 
 def our_files() -> list[Path]:
     """Return the project's text files, except those that Git ignores."""
+    if shutil.which("git") is None:
+        return []
     result = subprocess.run(
         ["git", "ls-files", "--cached", "--others", "--exclude-standard"],
         cwd=ROOT,

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import os
 import re
+import shutil
 import subprocess
 import sys
 import tomllib
@@ -193,3 +194,34 @@ def test_the_wheel_finds_exercises_and_results_without_a_checkout(
     output = subprocess.check_output(command, cwd=tmp_path, env=variables, text=True)
     count = len(list(ROOT.glob("exercises/*/*/[!_]*.py")))
     assert output.strip() == f"{packages / 'lessons/bundled/exercises'} {count}"
+
+
+@pytest.mark.extended
+def test_the_documented_git_setting_gives_readable_diffs(tmp_path: Path) -> None:
+    guide = (ROOT / "CONTRIBUTING.md").read_text("utf8")
+    (setting,) = re.findall(r"`(git config .*?)`", guide)
+    setting = setting.replace(".venv/bin/python", sys.executable)
+    text = (ROOT / "notebooks/agreement/raft.ipynb").read_text("utf8")
+    shutil.copy(ROOT / ".gitattributes", tmp_path)
+    (tmp_path / "tools").symlink_to(ROOT / "tools")
+    (tmp_path / "a.ipynb").write_text(text, "utf8")
+    text = text.replace("class RaftServer", "class Peer")
+    text = text.replace("<lesson-drawing>", "<lesson-drawing hidden>")
+    (tmp_path / "b.ipynb").write_text(text, "utf8")
+    script = f"git init -q; {setting}; git add a.ipynb; mv b.ipynb a.ipynb; git diff"
+    diff = subprocess.check_output(script, shell=True, cwd=tmp_path, text=True)
+    assert "\n+class Peer" in diff and "\n+--- output" in diff
+    assert "<lesson-" not in diff
+
+
+def test_the_workflow_publishes_after_the_first_tier_alone() -> None:
+    jobs = yaml.safe_load((ROOT / ".github/workflows/book.yml").read_text())["jobs"]
+    runs = {
+        name: [step["run"] for step in job["steps"] if "run" in step]
+        for name, job in jobs.items()
+    }
+    assert runs[jobs["publish"]["needs"]] == ["make test", "make site"]
+    (both_tiers,) = (jobs[name] for name in jobs if ".ci/run" in runs[name])
+    assert both_tiers["container"]["image"] == "debian:12"
+    (explorer,) = (step for step in jobs["build"]["steps"] if "explore" in str(step))
+    assert environment.SUPPORTED_PYTHONS[-1] in explorer["if"]

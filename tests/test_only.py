@@ -1,7 +1,11 @@
 """``ONLY`` selects everything that a change to one chapter can break."""
 
+import os
+from pathlib import Path
+
 import pytest
 
+import make
 from make import SHARED_TESTS
 from tests.only import BOOK_WIDE, concerns
 
@@ -24,3 +28,22 @@ def test_the_selection_for_raft(test: str, is_chosen: bool) -> None:
 
 def test_the_book_wide_tests_are_collected() -> None:
     assert all(path.startswith(SHARED_TESTS) for path in BOOK_WIDE)
+
+
+@pytest.mark.parametrize(
+    "task", ["test-extended", "notebooks", "slides", "mutation", "detection", "smoke"]
+)
+def test_every_task_accepts_the_same_names(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, task: str
+) -> None:
+    commands: list[str] = []
+    monkeypatch.chdir(make.ROOT)
+    monkeypatch.setattr(os, "environ", {})
+    monkeypatch.setattr(make, "RETRY_LIST", tmp_path / "retry")
+    monkeypatch.setattr(make.environment, "ensure", lambda level: None)
+    monkeypatch.setattr(make, "run", lambda *words: commands.append(" ".join(words)))
+    for name in ("raft", "agreement/raft", "notebooks/agreement/raft.ipynb"):
+        make.main([task, f"ONLY={name} crdts"])
+        assert "agreement/raft" in commands[-1] and "replication/crdts" in commands[-1]
+    with pytest.raises(SystemExit, match="Try ONLY=paxos"):
+        make.main([task, "ONLY=paxoss"])

@@ -122,3 +122,10 @@ def test_the_configuration_also_applies_to_a_single_notebook() -> None:
     command.append("notebooks/agreement/raft.ipynb")
     result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
     assert "This was the first tier" in result.stdout, result.stderr
+
+
+def test_no_assertion_accepts_a_missing_library() -> None:
+    """Raise ``Missing`` instead: the second tier retries only the skipped tests."""
+    excuse = re.compile(r"Missing\)\s+or\b|\bor\s+isinstance\(\w+, Missing\)")
+    files = Path(__file__).parent.rglob("*.py")
+    assert not [file for file in files if excuse.search(file.read_text("utf8"))]

@@ -13,7 +13,6 @@ from __future__ import annotations
 import ast
 import builtins
 import os
-import re
 from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
 from itertools import groupby
@@ -23,6 +22,7 @@ from typing import Any
 import pytest
 
 from lessons.real import Missing
+from tools.notebooks.files import missing_dependency
 
 EXTENDED_PATHS = (
     "tests/*/browser/*",
@@ -39,8 +39,6 @@ EXTENDED_PATHS = (
     "tests/real/*",
 )
 EXTENDED_FIXTURES = {"browser", "inside", "site"}
-#: How a cell prints ``lessons.real.Missing``.
-MISSING = re.compile(r".*(?:\bis missing: |run this notebook on ).*")
 CELL_SKIPPED = "output not compared"
 
 
@@ -57,20 +55,6 @@ def is_cell(item: pytest.Item) -> bool:
 def file_of(item: pytest.Item) -> str:
     """Return the path of an item's file, relative to the root."""
     return item.nodeid.partition("::")[0]
-
-
-def missing_dependency(outputs: list[dict[str, Any]]) -> str | None:
-    """Return the line in which a cell says that a server or client is missing.
-
-    A cell that raised an exception does not count: a reader would see a traceback.
-    """
-    if any(output.get("output_type") == "error" for output in outputs):
-        return None
-    for output in outputs:
-        text = output.get("text") or output.get("data", {}).get("text/plain", "")
-        if found := MISSING.search(text):
-            return found[0]
-    return None
 
 
 def is_self_contained(sources: Iterable[str]) -> bool:

@@ -133,7 +133,7 @@ CHECKS = {check.__name__: check for check in (newest, colab, wine)}
 def main(names: list[str]) -> int:
     """Run the named checks, or all of them. Return 1 if any did not pass."""
     if not set(names) <= set(CHECKS):
-        sys.exit(f"ONLY must be one of {', '.join(CHECKS)}.")
+        sys.exit(f"ON must be one of {', '.join(CHECKS)}.")
     WORK.mkdir(parents=True, exist_ok=True)
     results = {}
     for name in names or CHECKS:

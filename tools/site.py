@@ -93,7 +93,8 @@ def _previous_build() -> dict[str, Any]:
 def fingerprint() -> dict[str, str]:
     """Return one digest of the notebooks, and one of what all pages depend on."""
     notebooks = hashlib.sha256()
-    settings = (has_python(), node.is_installed(), is_for_one_chapter())
+    repository = os.environ.get("BOOK_REPOSITORY", "")
+    settings = (has_python(), node.is_installed(), is_for_one_chapter(), repository)
     shared = hashlib.sha256(repr(settings).encode())
     for path in sorted(_source_files()):
         content = path.read_bytes()

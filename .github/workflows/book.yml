@@ -18,9 +18,9 @@ concurrency:
 
 jobs:
   test:
-    name: Both tiers of tests
+    name: The first tier of tests, and the site
     runs-on: ubuntu-latest
-    timeout-minutes: 240
+    timeout-minutes: 90
     steps:
       - uses: actions/checkout@v5
         with:
@@ -28,15 +28,42 @@ jobs:
       - uses: actions/setup-python@v6
         with:
           python-version: "3.11"
-      - run: .ci/run
+      - run: make test
         env:
-          PYTHON: python
-          LESSONS_LONG: ${{ github.event_name == 'schedule' && '1' || '0' }}
-      - run: make platforms
-      # The second tier has built and tested the site.
+          RETRY: "1"
+      - run: make site
+        env:
+          BOOK_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
       - uses: actions/upload-pages-artifact@v4
         with:
           path: _build/html
+
+  # Publishing does not wait for browsers and servers.
+  both-tiers:
+    name: Both tiers of tests, on Debian 12
+    runs-on: ubuntu-latest
+    container:
+      image: debian:12
+      # An init process reaps the servers that tests kill. Browsers need shared memory.
+      options: --init --shm-size=2g
+    timeout-minutes: 240
+    env:
+      LANG: C.UTF-8
+    steps:
+      # Git and Firefox refuse directories that belong to the runner's user.
+      - run: |
+          apt-get update -qq
+          DEBIAN_FRONTEND=noninteractive apt-get install -y -qq --no-install-recommends \
+            ca-certificates git make python3-venv
+          git config --system --add safe.directory "$GITHUB_WORKSPACE"
+          chown root "$HOME"
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - run: .ci/run
+        env:
+          LESSONS_LONG: ${{ github.event_name == 'schedule' && '1' || '0' }}
+      - run: make platforms
 
   build:
     name: Build and run on ${{ matrix.os }} with Python ${{ matrix.python }}
@@ -58,6 +85,9 @@ jobs:
           python-version: ${{ matrix.python }}
       - run: python make.py site
       - run: python make.py smoke
+      # The explorer reads the state of coroutines differently on the newest Python.
+      - if: matrix.python == '3.15'
+        run: .venv/bin/python -m pytest tests/check/test_explore*.py
 
   publish:
     name: Publish to GitHub Pages

@@ -1,7 +1,9 @@
-"""Sphinx directives of the book: `lesson-player`, `chapter-map` and `curriculum`."""
+"""Sphinx directives of the book, such as `lesson-player` and `curriculum`."""
 
 import ast
 import inspect
+import os
+import re
 from collections.abc import Iterator
 from html import escape
 from importlib import import_module
@@ -15,6 +17,7 @@ from generated_markdown import MarkdownDirective
 from problem_sheets import ProblemSheet
 from sphinx.application import Sphinx
 from sphinx.config import Config
+from sphinx.errors import ConfigError
 from sphinx.util import logging
 from sphinx.util.docutils import SphinxDirective
 
@@ -183,6 +186,28 @@ def set_version(app: Sphinx, config: Config) -> None:
     config.version = __version__
 
 
+def set_repository(app: Sphinx, config: Config) -> None:
+    """Give the footer and the pages the address in BOOK_REPOSITORY, if there is one."""
+    address = os.environ.get("BOOK_REPOSITORY", "")
+    if address and not re.fullmatch(r"https?://[\w.:-]+/[\w./~%-]+", address):
+        raise ConfigError(
+            f"BOOK_REPOSITORY is {address!r}: it must be the repository's web address, "
+            "such as https://github.com/OWNER/NAME"
+        )
+    config.repository = address.rstrip("/").removesuffix(".git")
+    config.html_context["repository"] = config.repository
+
+
+class GitClone(MarkdownDirective):
+    """The commands that fetch the book, or nothing if its address is unknown."""
+
+    def markdown(self) -> Iterator[str]:
+        """Write a block of shell commands."""
+        if address := self.config.repository:
+            folder = address.rpartition("/")[2]
+            yield from ("```sh", f"git clone {address}", f"cd {folder}", "```")
+
+
 def write_scripts(app: Sphinx) -> None:
     """Bundle the JavaScript modules of the player and the lab into the site."""
     folder = Path(app.outdir, "_static")
@@ -196,6 +221,9 @@ def setup(app: Sphinx) -> dict[str, object]:
     app.setup_extension("sphinx.ext.autodoc")
     app.connect("autodoc-process-docstring", mark_code)
     app.connect("config-inited", set_version)
+    app.add_config_value("repository", "", "env")
+    app.connect("config-inited", set_repository)
+    app.add_directive("git-clone", GitClone)
     app.connect("builder-inited", write_scripts)
     app.connect("doctree-read", adopt_nodes, priority=900)
     app.add_directive("lesson-player", LessonPlayer)

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import io
+import re
 from importlib import import_module
 from pathlib import Path
 from types import SimpleNamespace
@@ -11,11 +12,13 @@ from typing import TYPE_CHECKING
 import pytest
 from lesson_book import mark_code
 from sphinx.application import Sphinx
+from sphinx.errors import ConfigError
 
 from lessons.lab import chapters
 from tests.book.visits import LAPTOP
 from tests.browser import save_screenshot
 from tests.lab.browser.visitor import Visitor
+from tests.source import ROOT
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -26,6 +29,8 @@ def build(folder: Path, text: str) -> tuple[str, str]:
     (folder / "index.md").write_text(f"# Page\n\n{text}\n")
     warnings = io.StringIO()
     settings = {"extensions": ["myst_parser", "lesson_book"], "html_theme": "basic"}
+    settings["templates_path"] = [str(ROOT / "book" / "_templates")]
+    settings["html_sidebars"] = {"**": ["version-and-licence.html"]}
     app = Sphinx(
         folder,
         None,
@@ -38,6 +43,23 @@ def build(folder: Path, text: str) -> tuple[str, str]:
     )
     app.build()
     return (folder / "out" / "index.html").read_text(), warnings.getvalue()
+
+
+def test_the_clone_line_and_the_erratum_link_need_an_address(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    def page(address: str) -> str:
+        monkeypatch.setenv("BOOK_REPOSITORY", address)
+        html, _ = build(tmp_path, "```{git-clone}\n```")
+        return re.sub(r"</?span.*?>", "", html)
+
+    html = page("https://example.org/ann/book.git")
+    assert "git clone https://example.org/ann/book\ncd book" in html
+    (form,) = re.findall(r"example.org/ann/book/issues/new\?template=([\w.]+)", html)
+    assert (ROOT / ".github" / "ISSUE_TEMPLATE" / form).is_file()
+    assert not re.search("clone|erratum", page(""))
+    with pytest.raises(ConfigError, match="web address"):
+        page("git@example.org:ann/book.git")
 
 
 def test_lesson_player_embeds_the_html_of_its_target(

@@ -9,7 +9,8 @@ from typing import Any
 import pytest
 from nbclient.exceptions import CellExecutionError
 
-from tools.notebooks.execute import run
+from lessons.real import client, if_installed
+from tools.notebooks.execute import keep_uncompared, run
 from tools.notebooks.files import ROOT, TUTORIAL, all_notebooks, read, source_of, write
 from tools.notebooks.normal import WIDGET_VIEW, normalise
 from tools.notebooks.rules import problems_in, problems_of
@@ -285,3 +286,17 @@ def test_a_notebook_that_fails_is_left_as_it_was(tmp_path: Path) -> None:
 def test_every_stored_exercise_is_still_to_be_attempted() -> None:
     for path in all_notebooks():
         assert "sample check" not in path.read_text("utf8"), path.stem
+
+
+def test_a_missing_library_does_not_erase_a_stored_output() -> None:
+    def printing(text: str) -> dict[str, Any]:
+        outputs = [{"output_type": "stream", "text": [text]}]
+        return {"cells": [{"id": "a", "source": "compare()", "outputs": outputs}]}
+
+    for text, stored in (
+        (repr(if_installed(client)("absent", "absent")), "1"),
+        ("2", "2"),
+    ):
+        new = printing(text)
+        keep_uncompared(printing("1"), new)
+        assert new == printing(stored)

@@ -71,7 +71,7 @@ def test_the_core_and_its_transcripts_are_the_same_in_a_page(inside: Inside) -> 
 
 
 @pytest.mark.parametrize(
-    "names", [(ONLY,) if ONLY else NOTEBOOKS], ids=[ONLY or "book"]
+    "names", [tuple(ONLY.split()) if ONLY else NOTEBOOKS], ids=[ONLY or "book"]
 )
 def test_chapters_give_the_stored_outputs_in_a_page(
     inside: Inside, names: tuple[str, ...]

@@ -7,6 +7,8 @@ import argparse
 import subprocess
 import sys
 from pathlib import Path
+from typing import Any
+from zlib import crc32
 
 from tools.notebooks.execute import run_all, run_and_report
 from tools.notebooks.files import (
@@ -15,6 +17,7 @@ from tools.notebooks.files import (
     TUTORIAL,
     all_notebooks,
     read,
+    source_of,
     text_of,
 )
 from tools.notebooks.links import BIBLIOGRAPHY, bibliography_page, curriculum
@@ -30,6 +33,9 @@ def main() -> int:
         return 0
     if options.command == "outputs":
         _print_outputs(options.notebook)
+        return 0
+    if options.command == "textconv":
+        sys.stdout.buffer.write(_for_diff(options.notebook).encode())
         return 0
     if options.command == "import":
         if not import_text(options.notebook, options.file.read_text(encoding="utf8")):
@@ -65,6 +71,7 @@ def _parser() -> argparse.ArgumentParser:
     for name, purpose in (
         ("export", "print a notebook as Markdown"),
         ("outputs", "print the stored outputs of a notebook as text"),
+        ("textconv", "print the sources and the text of the outputs, for git diff"),
         ("import", "replace a notebook with a Markdown file, then run and check it"),
     ):
         command = commands.add_parser(name, help=purpose)
@@ -77,6 +84,7 @@ def _parser() -> argparse.ArgumentParser:
 def _locate(name: str) -> Path:
     if name.endswith(".ipynb"):
         return Path(name).resolve()
+    name = name.rpartition("/")[2]
     if name not in curriculum():
         raise argparse.ArgumentTypeError(f"book/curriculum.yml has no chapter {name!r}")
     part: str = curriculum()[name]["part"]
@@ -102,8 +110,25 @@ def _check(paths: list[Path], failed: int) -> int:
 def _print_outputs(path: Path) -> None:
     for number, cell in enumerate(read(path)["cells"], start=1):
         for output in cell.get("outputs", []):
-            text = output.get("text") or output.get("data", {}).get("text/plain", "")
-            print(f"--- cell {number}\n{text_of(text)}")
+            print(f"--- cell {number}\n{_plain(output)}")
+
+
+def _plain(output: dict[str, Any]) -> str:
+    return text_of(output.get("text") or output.get("data", {}).get("text/plain", ""))
+
+
+def _for_diff(path: Path) -> str:
+    try:
+        cells = read(path)["cells"]
+    except ValueError:  # A merge has left conflict markers.
+        return path.read_text(encoding="utf8")
+    lines = []
+    for cell in cells:
+        lines += [f"--- {cell['cell_type']} {cell['metadata']}", source_of(cell)]
+        for output in cell.get("outputs", []):
+            # The checksum reveals a picture that has changed under the same caption.
+            lines += [f"--- output {crc32(ascii(output).encode()):08x}", _plain(output)]
+    return "\n".join([*lines, ""])
 
 
 if __name__ == "__main__":

@@ -11,7 +11,15 @@ import nbformat
 from nbclient import NotebookClient
 from nbclient.exceptions import CellExecutionError
 
-from tools.notebooks.files import ROOT, Notebook, is_compared, read, source_of, write
+from tools.notebooks.files import (
+    ROOT,
+    Notebook,
+    is_compared,
+    missing_dependency,
+    read,
+    source_of,
+    write,
+)
 from tools.notebooks.links import expand
 from tools.notebooks.listings import minimal_of, refresh, selector_of
 from tools.notebooks.normal import normalise
@@ -96,16 +104,15 @@ def execute(notebook: Notebook, folder: Path) -> Notebook:
 
 
 def keep_uncompared(old: Notebook, new: Notebook) -> None:
-    """Keep the stored outputs of nondeterministic cells whose source is unchanged."""
+    """Keep the stored outputs of unchanged cells that vary or lack a library."""
     by_id = {cell["id"]: cell for cell in new["cells"]}
     for cell in old["cells"]:
         again = by_id.get(cell.get("id"))
-        if (
-            again
-            and cell.get("outputs")
-            and not is_compared(cell)
-            and source_of(cell) == source_of(again)
-        ):
+        if not (again and cell.get("outputs") and source_of(cell) == source_of(again)):
+            continue
+        if missing := missing_dependency(again["outputs"]):
+            print(f"A cell keeps its stored output. {missing}", flush=True)
+        if missing or not is_compared(cell):
             again["outputs"] = cell["outputs"]
             for output in again["outputs"]:
                 if "execution_count" in output:  # The cell may have moved.

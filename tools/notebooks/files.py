@@ -1,12 +1,15 @@
 """Find and read notebooks, and write them as reproducible JSON."""
 
 import json
+import re
 from pathlib import Path
 from typing import Any
 
 ROOT = Path(__file__).resolve().parents[2]
 NOTEBOOKS = ROOT / "notebooks"
 TUTORIAL = NOTEBOOKS / "tutorial.ipynb"
+#: How a cell prints ``lessons.real.Missing``.
+MISSING = re.compile(r".*(?:\bis missing: |run this notebook on ).*")
 
 Notebook = dict[str, Any]
 Cell = dict[str, Any]
@@ -71,3 +74,17 @@ def tags_of(cell: Cell) -> list[str]:
 def is_compared(cell: Cell) -> bool:
     """Return whether nbval compares a cell's stored outputs with those of a new run."""
     return not {"nbval-ignore-output", "nbval-skip"} & set(tags_of(cell))
+
+
+def missing_dependency(outputs: list[dict[str, Any]]) -> str | None:
+    """Return the line in which a cell says that a server or client is missing.
+
+    A cell that raised an exception does not count: a reader would see a traceback.
+    """
+    if any(output.get("output_type") == "error" for output in outputs):
+        return None
+    for output in outputs:
+        text = output.get("text") or output.get("data", {}).get("text/plain", "")
+        if found := MISSING.search(text_of(text)):
+            return found[0]
+    return None

@@ -48,7 +48,6 @@ from tests.serving import (
 
 kafka = pytest.importorskip("confluent_kafka")
 kafka_admin = pytest.importorskip("confluent_kafka.admin")
-aiokafka = pytest.importorskip("aiokafka")
 SECOND = timedelta(seconds=1)
 RECORD = (0, None, b"tea", ())
 
@@ -175,6 +174,7 @@ def test_offsets_without_membership(served: Served, admin: Any) -> None:
 
 
 def test_aiokafka_with_every_compression(served: Served, admin: Any) -> None:
+    aiokafka = pytest.importorskip("aiokafka")
     address = {"bootstrap_servers": f"127.0.0.1:{served.port}"}
 
     async def main() -> None:

@@ -132,7 +132,9 @@ def test_invalid_tree_request_gets_an_error_reply() -> None:
 
 def test_pymerkle_has_equal_roots_and_compatible_proofs() -> None:
     found = pymerkle_agrees(70)
-    assert isinstance(found, Missing) or found.holds
+    if isinstance(found, Missing):
+        raise found
+    assert found.holds
 
 
 def test_append_after_a_comparison_is_not_a_violation() -> None:

@@ -163,7 +163,9 @@ def test_write_behind_serves_pending_writes_and_flushes_in_order() -> None:
 
 def test_valkey_has_stale_sets_unless_versions_are_compared() -> None:
     found = valkey_opening()
-    assert isinstance(found, Missing) or [row[1] for row in found.rows] == [
+    if isinstance(found, Missing):
+        raise found
+    assert [row[1] for row in found.rows] == [
         "10",
         "not cached",
     ]

@@ -98,7 +98,9 @@ def test_invalid_edit_is_refused_with_a_reason() -> None:
 
 def test_sqlite_reports_rows_changed_on_both_sides() -> None:
     found = sqlite_sessions()
-    assert isinstance(found, Missing) or [row[1] for row in found.rows] == [
+    if isinstance(found, Missing):
+        raise found
+    assert [row[1] for row in found.rows] == [
         "",
         "DATA",
         "NOTFOUND",
