@@ -66,6 +66,7 @@ def test_a_player_drops_its_story_and_opens_at_the_violation() -> None:
     assert player.document["title"] == "Your edit"
     assert player.document["opensAt"] == [1, after.violation.index]
     assert "LeaderCompleteness is broken" in player.scene.caption
+    assert "fails without your edit too" in player.scene.caption
     assert "It survives" not in player.html()
     assert STORY["caption"] not in player.html()
     with pytest.raises(ValueError, match="event of a mark"):

@@ -6,8 +6,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager
-from dataclasses import dataclass
-from functools import partial
+from dataclasses import dataclass, replace
 from typing import Any, get_args
 
 from lessons.chapters import ASSEMBLY, chapters, full_name, listing_module
@@ -15,11 +14,13 @@ from lessons.classroom.edit_search import Outcome, Problem, Search, untested
 from lessons.classroom.editing import edited_sections
 from lessons.classroom.report import Displayable
 from lessons.classroom.stopped import MAX_EVENTS, play_until_error
+from lessons.trace import Trace
 from lessons.viz import Player, Style, play
 from lessons.viz.alt_text import counted
 from lessons.viz.draw import Scene
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.markdown_html import code
+from lessons.viz.retelling import NOT_TO_BLAME
 
 PROGRESS_SECONDS = 0.2
 NO_EDIT = (
@@ -121,12 +122,17 @@ def check_edit(
     player = None
     if problem.trace is not None and 0 < len(problem.trace) <= MAX_EVENTS:
         view = (views or {}).get(problem.sweep, {"style": style, "layout": layout})
-        show = play_until_error if problem.traceback else partial(play, id="your-edit")
+        show = play_until_error if problem.traceback else _play_violation
         player = show(problem.trace, **view)
     words = [problem.sentence, *_remarks(search, problem)]
     return EditReport(
         problem.outcome, words, problem.name, search.passed, player, problem.traceback
     )
+
+
+def _play_violation(trace: Trace, **view: Any) -> Player:
+    scene = play(trace, id="your-edit", **view).scene
+    return Player(replace(scene, caption=scene.caption.replace(f" {NOT_TO_BLAME}", "")))
 
 
 def _main_problem(search: Search) -> Problem | None:

@@ -64,10 +64,10 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
     elif isinstance(error, EndlessRun):
         why = f"its run had not ended after {error.trace.end:g} s of virtual time"
         trace = None
-    elif trace is not None and (broken := trace.violation):
-        why = f"its run violated {broken.invariant}: {broken.reason.removesuffix('.')}"
     elif isinstance(error, AttributeError) and _lacks_field(error):
         why = f"it uses the name `{error.name}`, which it no longer finds"
+    elif trace is not None and (broken := trace.violation):
+        why = f"its run violated {broken.invariant}: {broken.reason.removesuffix('.')}"
     else:
         why = f"it did not get the result that it relies on ({problem})"
     sentence = f"With your edit, this example cannot continue, because {why}."

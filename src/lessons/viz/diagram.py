@@ -41,7 +41,8 @@ class Diagram:
         self.trace = trace
         self.caption = caption
         if trace.edited:
-            self.caption = f"With your edit, {verdict_of(trace).removesuffix('.')}."
+            verdict = verdict_of(trace).removesuffix(".")
+            self.caption = f"In this run, which uses your edit, {verdict}."
             marks = ()
         self._svg = picture(trace, style, marks)
 

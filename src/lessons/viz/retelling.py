@@ -21,6 +21,7 @@ if TYPE_CHECKING:
 MAX_STEPS = 7  # The number of captions that lead up to the outcome.
 PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
 YOUR_EDIT = "Your edit"
+NOT_TO_BLAME = "If this example shows a wrong design, it fails without your edit too."
 
 
 def steps(trace: Trace, style: Style) -> list[Mark]:
@@ -64,8 +65,10 @@ def _narrated(data: PlayerData) -> PlayerData:
             marks.append(Mark(broken.index, text, run))
             # The last run wins, because a comparison starts with its naive design.
             violation = (run, broken.index)
-        where = f"In the run “{label}”" if len(data.runs) > 1 else "With your edit"
+        where = f"In the run “{label}”" if len(data.runs) > 1 else "In this run"
         verdicts.append(f"{where}, {verdict_of(trace).removesuffix('.')}.")
+    if violation:
+        verdicts.append(NOT_TO_BLAME)
     if data.scenes:
         verdicts.append("The picture's wording was written for the book's code.")
     caption = " ".join(verdicts)

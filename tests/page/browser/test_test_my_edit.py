@@ -41,17 +41,19 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
     press(cell, "Test my edit", "LeaderCompleteness is violated")
     expect(cell.locator(".lesson-verdict")).to_be_in_viewport()
     expect(cell.locator(".lp-title")).to_have_text("Your edit")
-    expect(cell.get_by_role("button", name="Next")).to_be_disabled()
+    expect(cell.get_by_role("button", name="From the start")).to_be_visible()
     save_screenshot(page, "test-my-edit.png")
 
     change(page, "bool(theirs)", "ours <= theirs")
     expect(cell).to_contain_text("This output is from an earlier edit")
     cell.get_by_role("button", name="lab").click()
     expect(page.locator(".ll-code").locator(cell)).to_be_visible()
-    press(cell, "Test again", "No failure was found")
+    press(cell, "Test my edit", "No failure was found")
     save_screenshot(page, "test-my-edit-in-lab.png")
     press(cell, "Search longer", "Running … Run ")
-    press(cell, "Stop", "Stopped")
+    cell.get_by_role("button", name="Stop").click()
+    expect(cell).not_to_contain_text("Running … Run ", timeout=TIMEOUT)
+    expect(cell.locator("[data-outcome]")).to_have_count(0)
     assert page.errors == []  # type: ignore[attr-defined]
 
 

@@ -247,6 +247,7 @@ export class Cell {
     const source = ranWith === original ? "the book’s code, before your edit" : "an earlier edit of yours";
     const text = isOutdated ? `This output is from ${source}. ` : undefined;
     if (this.notice?.firstChild.data === text) return;
+    if (this.notice?.contains(this.status)) this.reset.before(this.status, this.stop);
     this.notice?.remove();
     this.notice = null;
     if (!text) return;
@@ -255,7 +256,7 @@ export class Cell {
     output.before(this.notice);
   }
 
-  /** Run an example from its notice. Its code may be folded, so the progress and Stop move to the notice meanwhile. */
+  /** Run an example from its notice. Its code may be folded, so the progress and Stop move to the notice. */
   async runAgain() {
     const { notice, status, stop } = this;
     const again = notice.querySelector("button");
@@ -264,9 +265,7 @@ export class Cell {
     this.element.tabIndex = -1;
     this.element.focus({ preventScroll: true });
     await this.page.runOne(this);
-    this.reset.before(status, stop);
     again.hidden = false;
-    if (notice.isConnected) this.unfold(); // The status says why it has not run.
   }
 
   finish(outputs, seconds) {
