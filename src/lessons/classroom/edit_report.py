@@ -116,12 +116,16 @@ def check_edit(
     with _progress() as tell:
         search = Search(name, effort, tell)
         search.run()
+    return _report(search, {"": {"style": style, "layout": layout}, **(views or {})})
+
+
+def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditReport:
     problem = _main_problem(search)
     if problem is None:
         return EditReport("passed", list(_no_failure(search)), runs=search.passed)
     player = None
     if problem.trace is not None and 0 < len(problem.trace) <= MAX_EVENTS:
-        view = (views or {}).get(problem.sweep, {"style": style, "layout": layout})
+        view = views.get(problem.sweep, views[""])
         show = play_until_error if problem.traceback else _play_violation
         player = show(problem.trace, **view)
     words = [problem.sentence, *_remarks(search, problem)]

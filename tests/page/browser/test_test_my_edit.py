@@ -17,7 +17,7 @@ def change(page: Page, old: str, new: str) -> Locator:
             .find(([, text]) => text.includes(old))""",
         old,
     )
-    cell = page.locator(f'div.cell:has([data-magic="{magic}"])')
+    cell = page.locator(f'div.cell:has(> .cell_input [data-magic="{magic}"])')
     if not cell.locator(".cm-content").count():
         cell.get_by_role("button", name="Edit and run").click()
     cell.locator(".cm-content").press("Control+A")
@@ -37,6 +37,7 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
     reader.open(RAFT)
     cell = change(page, "theirs >= ours", "theirs >= ours")
     press(cell, "Test my edit", "Change a line")
+    cell.get_by_role("button", name="Open in the lab").click()
     change(page, "theirs >= ours", "bool(theirs)")
     press(cell, "Test my edit", "LeaderCompleteness is violated")
     expect(cell.locator(".lesson-verdict")).to_be_in_viewport()
@@ -46,10 +47,9 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
 
     change(page, "bool(theirs)", "ours <= theirs")
     expect(cell).to_contain_text("This output is from an earlier edit")
-    cell.get_by_role("button", name="lab").click()
-    expect(page.locator(".ll-code").locator(cell)).to_be_visible()
-    press(cell, "Test my edit", "No failure was found")
-    save_screenshot(page, "test-my-edit-in-lab.png")
+    page.go_back()
+    press(cell, "Test again", "No failure was found")
+    save_screenshot(page, "safe-edit.png")
     press(cell, "Search longer", "Running … Run ")
     cell.get_by_role("button", name="Stop").click()
     expect(cell).not_to_contain_text("Running … Run ", timeout=TIMEOUT)

@@ -243,7 +243,7 @@ export class Cell {
     const { output, tester } = this;
     const ranWith = output === this.stored ? original : this.ranWith;
     const isExample = !this.magic && !(this.exercise && output === this.stored) && !output?.querySelector(TIMELESS);
-    const isOutdated = output && ranWith !== current && (isExample || output.querySelector("[data-outcome]"));
+    const isOutdated = output && ranWith !== current && (tester ? output.querySelector("[data-outcome]") : isExample);
     const source = ranWith === original ? "the book’s code, before your edit" : "an earlier edit of yours";
     const text = isOutdated ? `This output is from ${source}. ` : undefined;
     if (this.notice?.firstChild.data === text) return;
