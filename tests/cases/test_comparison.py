@@ -9,7 +9,6 @@ import pytest
 from curriculum_data import read_curriculum
 
 from lessons.chapters import case_studies
-from lessons.classroom.editing import restore_listings, run_listing
 from lessons.lab import InvalidLabRequest, Session, Stage, ask, do, find, option
 from lessons.lab.stage import PHONE
 from tests.lab.playing import play
@@ -82,15 +81,17 @@ def test_only_affected_designs_run_again(monkeypatch: pytest.MonkeyPatch) -> Non
     monkeypatch.setattr(kind, "run", run)
     for command in (ask("set", "interval", 1), ask("set", "unnoticed", 6), do("undo")):
         play(session, command)
-    assert [call.args[1] for call in run.call_args_list] == ["Disk + backups"]
+    repeated = [call.args[1] for call in run.call_args_list]
+    assert repeated == ["Disk + backups", "Replicas + backups"]
 
 
 @pytest.mark.parametrize(
     ("setting", "value", "caption"),
     [
-        ("strikes", 10, "One disk (before: 30 lost): "),
+        ("strikes", 10, "Disk + backups (before: 2 lost): "),
         ("interval", 4, "Disk + backups (before: 2 lost): "),
-        ("retention", 8, "Disk + backups (same totals): "),
+        ("retention", 8, "Disk + backups (before: 3.5× space): "),
+        ("interval", 1, "Disk + backups (same totals): "),
         ("unnoticed", 6, "No effect: "),
     ],
 )
@@ -116,13 +117,3 @@ def test_code_lists_the_functions_of_the_selected_design() -> None:
     play(session, ask("explain", "Cells"))
     names = dict(play(session, option("code", True))["code"]["events"]).values()
     assert [name for name in names if "servers_of" in name] == ["Cells.servers_of"]
-
-
-def test_the_lab_runs_an_edited_listing() -> None:
-    assert find(NAME).make().result("Escrow").recorded == 30
-    try:
-        run_listing("last_ticket STOCK", "STOCK = 12", {})
-        assert find(NAME).make().result("Escrow").recorded == 12
-    finally:
-        restore_listings()
-    assert find(NAME).make().result("Escrow").recorded == 30

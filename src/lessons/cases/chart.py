@@ -52,7 +52,7 @@ class Strip(NamedTuple):
 
     Attributes:
         lanes: The lines of symbols.
-        verdict: Up to three short phrases, each with its tone.
+        verdict: A few short phrases, each with its tone.
         areas: For each entry of the legend, the heights of columns that span the axis.
             Later areas cover earlier ones.
     """

@@ -18,14 +18,15 @@ def test_each_design_loses_what_the_page_says(seed: int) -> None:
     day = Day(strikes=rng.randint(9, 18), interval=rng.choice([0.5, 1, 2]))
     every = 2 * day.strikes
     for disaster, possible in {
-        "Dead disk": [[every, 0, 0, 0]],
-        "Lost zone": [[every, 0, 0, 0]],
-        "Zone and a disk": [[every, 1, every, 0], [every, 0, every, 0]],
-        "Lost region": [[every] * 4],
-        DELETE: [[every] * 4],
+        "Dead disk": [[0, 0, 0]],
+        "Lost zone": [[0, 0, 0]],
+        "Zone and a disk": [[1, every, 0], [0, every, 0]],
+        "Lost region": [[every] * 3],
+        DELETE: [[every] * 3],
     }.items():
         day = replace(day, disaster=disaster, repair="Copy rows back")
-        *others, backups = (survive(name, day, seed).lost for name in model.DESIGNS)
+        *others, backups, both = (survive(it, day, seed).lost for it in model.DESIGNS)
+        assert both == min(others[0], backups)
         assert others in possible, disaster
         assert backups <= 2 * day.interval
         assert (backups == 0) == (disaster == DELETE)
@@ -67,10 +68,10 @@ def test_restoring_in_place_loses_the_later_orders() -> None:
     assert survive("Disk + backups", Day(DELETE)).lost == 6
 
 
-@SEEDS
-def test_a_quorum_hides_stalls_and_a_code_multiplies_them(seed: int) -> None:
-    one, three, coded, six, _ = (model.stalled(d, seed, 2000) for d in model.DESIGNS)
-    assert max(three, six) < 0.005 < one < 0.04 < coded
+def test_the_space_matches_the_estimates() -> None:
+    backups = (8 + 16 + 24 + 28) / 30  # Three bases with orders, and 14 hours of log.
+    measured = [survive(design, Day()).space for design in model.DESIGNS]
+    assert measured == pytest.approx([3, 1.5, 6, 1 + backups, 3 + backups], rel=0.02)
 
 
 def test_an_archive_bounds_the_loss_by_its_interval() -> None:

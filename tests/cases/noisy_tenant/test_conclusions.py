@@ -54,3 +54,9 @@ def test_migration_frees_memory_only_if_the_holes_are_together(seed: int) -> Non
     assert outage.pages_in_use(migrated) == 67
     assert outage.pages_in_use(outage.compact(migrated)) <= outage.MEMORY
     assert outage.pages_in_use(outage.migrate(sorted(records))) <= outage.MEMORY
+
+
+@SEEDS
+def test_a_quota_must_fit_in_the_spare_capacity(seed: int) -> None:
+    traffic = nearby(seed, load=0.9, seconds=12)
+    assert len(serve("Hashing + quota", traffic, seed).hurt) > 9

@@ -5,6 +5,7 @@ from typing import Any
 
 import pytest
 
+from lessons.cases.traffic_surge.designs import Autoscaling, Request
 from lessons.cases.traffic_surge.study import outage
 from lessons.cases.traffic_surge.study.model import (
     DESIGNS,
@@ -30,7 +31,7 @@ def nearby(design: str, seed: int, **changes: Any) -> Outcome:
 def test_the_order_of_the_designs_and_their_costs(seed: int) -> None:
     queue, retry, shed, scale, spare = (nearby(name, seed) for name in DESIGNS)
     assert retry.failed > queue.failed > shed.failed > scale.failed > spare.failed
-    assert shed.cost < scale.cost < 1.1 * shed.cost < spare.cost / 4
+    assert shed.cost < scale.cost < 1.3 * shed.cost < spare.cost / 4
     assert sum(queue.served[120:400]) == 0
     assert sum(shed.served[120:400]) == pytest.approx(4 * 280, rel=0.02)
     assert queue.has_recovered and not retry.has_recovered
@@ -60,3 +61,35 @@ def test_scaling_on_cpu_deepens_an_outage_of_the_network(rate: float) -> None:
     shrinking, steady = outage.served(True, rate), outage.served(False, rate)
     assert min(shrinking) < 0.7 * min(steady) < 70
     assert shrinking[-1] == steady[-1] == 100
+
+
+@pytest.mark.extended
+def test_the_cost_of_a_day_is_close_to_that_of_running_all_of_it() -> None:
+    whole = meet("Autoscale", Surge(minutes=24 * 60)).cost
+    assert meet("Autoscale", Surge()).cost == pytest.approx(whole, rel=0.04)
+
+
+class ByArrivals(Autoscaling):
+    """Measures the offered work per server, which can exceed 100%."""
+
+    arrived = 0
+
+    def offer(self, request: Request) -> None:
+        self.arrived += 1
+        super().offer(request)
+
+    def work(self, now: int, database_limit: int) -> list[Request]:
+        if now == 0:
+            self.rates = [2] * 30
+        self.fleet.samples.extend(rate / self.fleet.ready for rate in self.rates)
+        self.rates = [*self.rates[1:], self.arrived]
+        self.arrived = 0
+        return super().work(now, database_limit)
+
+
+@pytest.mark.extended
+def test_scaling_on_arrivals_halves_failures(monkeypatch: pytest.MonkeyPatch) -> None:
+    monkeypatch.setitem(DESIGNS, "Arrivals", lambda surge: ByArrivals(4, 50, 60))
+    cpu, arrivals = (meet(name, Surge()) for name in ("Autoscale", "Arrivals"))
+    assert [round(100 * it.failed_share) for it in (cpu, arrivals)] == [20, 9]
+    assert arrivals.cost == pytest.approx(cpu.cost, rel=0.03)

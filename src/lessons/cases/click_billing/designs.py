@@ -4,7 +4,8 @@ from lessons.minimal import compute, stream_processing
 from lessons.minimal.message_queue import Consumer, Fetch, Record
 from lessons.node import Node, message
 
-COMMIT_INTERVAL = 2.0  # Seconds between saving offsets, or between checkpoints.
+COMMIT_INTERVAL = 2.0  # Seconds between saving offsets.
+CHECKPOINT_INTERVAL = 2.0  # A checkpoint that takes longer than this is abandoned.
 
 
 @message
@@ -45,8 +46,8 @@ class PlainConsumer(Consumer):
         await self.call("ledger", Charge((record.value,)))
 
     def commit(self) -> None:
-        if self.now - self.committed_at >= COMMIT_INTERVAL:
-            self.committed_at = self.now
+        if self.monotonic - self.committed_at >= COMMIT_INTERVAL:
+            self.committed_at = self.monotonic
             super().commit()
 
 
@@ -88,7 +89,7 @@ class BillingSink(stream_processing.Sink):
     """The end of a job that counts the records of each click in each window."""
 
     def __init__(self, is_distinct: bool) -> None:
-        super().__init__(interval=COMMIT_INTERVAL)
+        super().__init__(interval=CHECKPOINT_INTERVAL)
         self.is_distinct = is_distinct
 
     def billed(self) -> list[str]:

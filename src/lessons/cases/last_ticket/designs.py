@@ -130,10 +130,13 @@ class CounterServer(crdts.Replica):
 
 
 class EscrowOffice(BoxOffice):
-    """Owns a third of the tickets."""
+    """Owns its region's share of the tickets."""
 
-    def __init__(self) -> None:
-        super().__init__(STOCK // 3)
+    def start(self) -> None:
+        shares = {"Virginia": STOCK // 3}
+        shares["Sydney"] = (STOCK - shares["Virginia"]) // 2
+        shares["Dublin"] = STOCK - sum(shares.values())
+        self.stock = shares[self.name]
 
 
 class EscrowBuyer(Buyer):

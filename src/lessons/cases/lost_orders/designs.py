@@ -24,6 +24,7 @@ class OneDisk:
 
     names: Sequence[str] = ("a1",)
     quorum = 1
+    has_backups = False
 
     def __init__(self) -> None:
         self.disks = {name: MemoryDisk() for name in self.names}
@@ -111,3 +112,15 @@ class Archive:
         first = max((time for time in self.bases if time <= oldest), default=0)
         self.bases = {time: base for time, base in self.bases.items() if time >= first}
         self.log = [change for change in self.log if change.time > first]
+
+
+class DiskWithBackups(OneDisk):
+    """Also copies its bases and its log to an `Archive`."""
+
+    has_backups = True
+
+
+class ReplicasWithBackups(Replicas):
+    """Needs its `Archive` only for the orders that no replica has."""
+
+    has_backups = True

@@ -1,4 +1,4 @@
-"""Four ways to place the tenants of a shared service on its servers."""
+"""Five ways to share the servers of a service among its tenants."""
 
 from dataclasses import dataclass
 
@@ -44,6 +44,10 @@ class Hashing:
         allowed = self.servers_of(tenant)
         return [server for server in clockwise if server in allowed][:2]
 
+    def admits(self, tenant: int, now: float) -> bool:
+        """Return whether a request may pass the entrance of the service."""
+        return True
+
 
 class Ranges(Hashing):
     """Keeps each range of five tenants on one server and its successor."""
@@ -68,3 +72,17 @@ class ShuffleSharding(Hashing):
     def servers_of(self, tenant: int) -> list[str]:
         position = stable_hash(f"tenant {tenant}")
         return self.ring.preference_list(position, self.width)
+
+
+QUOTA = 200  # Requests per second, for each tenant.
+
+
+class HashingWithQuota(Hashing):
+    """Rejects a tenant's excess before it reaches any server."""
+
+    def __init__(self, width: int) -> None:
+        super().__init__(width)
+        self.quotas = [Queue(QUOTA) for _ in range(TENANTS)]
+
+    def admits(self, tenant: int, now: float) -> bool:
+        return self.quotas[tenant].accept(now)

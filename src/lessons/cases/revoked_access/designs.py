@@ -3,7 +3,7 @@
 import hmac
 
 from lessons.minimal import cache
-from lessons.minimal.consistency_models import Get, Leader, Result
+from lessons.minimal.consistency_models import Get, Leader, Result, SessionClient
 from lessons.node import Node, TimedOut, message
 
 TIMEOUT = 0.5  # Seconds.
@@ -111,6 +111,15 @@ class SignedTokens(LeaderReads):
         if token is None or not is_valid(token, user, self.now):
             self.cookies[user] = await self.call("leader", Issue(user), TIMEOUT)
         return self.cookies[user].is_allowed
+
+
+class Author(SessionClient):
+    """After each read, its ``token`` is the position of the log that it has read."""
+
+    async def publish(self, user: str, text: str) -> None:
+        """Check the author's permission, and store that position with the post."""
+        if await self.get(user, "leader") == "allowed":
+            self.send("web", Post(text, position=self.token))
 
 
 class ConsistencyTokens(LeaderReads):

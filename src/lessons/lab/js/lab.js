@@ -448,6 +448,9 @@ export class Lab {
     const isStuck = this.requestedAt && performance.now() - this.requestedAt > 1000 * STUCK_AFTER;
     if (isStuck && this.isEdited && this.host.listings)
       return ["Python is busy.", "Stop, and use the book’s code", () => this.stopEdit()];
+    // A notebook does not know whether the code that was interrupted is an edit.
+    if (this.progress && !this.isStarted && (this.isEdited || this.host.whenBusy))
+      return [this.progress, "Use the book’s code", () => this.setEditAside()];
     if (this.progress) return [this.progress];
     if (isStuck)
       return this.host.whenBusy ?? ["Python is busy.", this.host.interrupt && "Stop it", this.host.interrupt];

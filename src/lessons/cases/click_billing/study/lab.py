@@ -44,7 +44,7 @@ class Billing(Comparison[Day, Billed]):
         return {"crash": "first let the worker crash."} if is_calm else {}
 
     def strip(self, design: str) -> Strip:
-        clicks, saves = self.result(design)
+        clicks, saves, transactions = self.result(design)
         day = self.settings
         down = (day.crash, day.crash + model.DOWNTIME)
         lanes = [
@@ -63,7 +63,8 @@ class Billing(Comparison[Day, Billed]):
             if (count := total(clicks, outcome))
         ]
         delay = (f"delay {model.delay(clicks):.1f} s", "muted")
-        return Strip(lanes, [*(errors or [("exact", "ok")]), delay])
+        cost = (f"{transactions} write{'s' * (transactions != 1)}", "muted")
+        return Strip(lanes, [*(errors or [("exact", "ok")]), delay, cost])
 
     def reason(self, design: str) -> str:
         day = self.settings

@@ -1,19 +1,22 @@
 """A short day of clicks, some late and some sent twice, and a worker's crash."""
 
+from collections import Counter
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from random import Random
 from statistics import median
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from lessons.cases.click_billing import designs
 from lessons.minimal import message_queue as queue
 from lessons.minimal import stream_processing as stream
+from lessons.node import require
 from lessons.sim import Constant, Link, Simulation
 
 DAY = 12  # All times are in seconds.
 CLICKS = 36
 DOWNTIME = 1
+LATEST = 10 * DAY  # A click that has not been billed by then counts as missed.
 RESENT_AFTER = 0.3
 DESIGNS = ("Plain consumer", "Idempotent", "Nightly batch", "Stream job")
 FAULTS = ("Worker crashes", "No crash")
@@ -55,10 +58,11 @@ class Click(NamedTuple):
 
 
 class Billed(NamedTuple):
-    """A day's clicks, and the times at which a consumer saved its offset."""
+    """A day's clicks, when a consumer saved its offset, and the number of writes."""
 
     clicks: list[Click]
     saves: Sequence[float]
+    transactions: int
 
 
 class WatchedConsumer(designs.PlainConsumer):
@@ -87,17 +91,33 @@ class Collector(queue.Producer):
             await self.produce(click)
 
 
+class WatchedLedger(designs.Ledger):
+    """Counts a ledger's transactions, including those that charge nothing."""
+
+    transactions = 0
+
+    def on_charge(self, sender: str, request: designs.Charge) -> None:
+        self.transactions += 1
+        super().on_charge(sender, request)
+
+
 class WatchedSink(designs.BillingSink):
     """Notes when each charge is published."""
 
+    transactions = 0
+
     def start(self) -> None:
+        rule = "at least 0.05 s, so that a checkpoint has time to complete"
+        require(self.interval >= 0.05, "the interval", self.interval, rule)
         self.charges: list[tuple[str, float]] = []
         super().start()
 
     def commit_if_complete(self) -> None:
         super().commit_if_complete()
-        new = self.billed()[len(self.charges) :]
-        self.charges += [(click, self.now) for click in new]
+        new = Counter(self.billed()) - Counter(click for click, _ in self.charges)
+        del new["other"]
+        self.charges += [(click, self.now) for click in new.elements()]
+        self.transactions += bool(new)
 
 
 def arrivals(clicks: dict[str, Click], day: Day) -> list[tuple[float, str]]:
@@ -125,22 +145,32 @@ def run_day(design: str, day: Day, seed: int | str) -> Billed:
     }
     sim = Simulation(seed, network=Link(Constant(0.005)))
     saves: list[float] = []
-    end = DAY + max(day.lateness, day.grace) + DOWNTIME + 1
     if design == "Stream job":
-        end += 3 * designs.COMMIT_INTERVAL  # To notice a crash, and to recover.
         worker, ledger = _add_stream_job(sim, clicks, day)
     else:
         worker, ledger = _add_consumer(sim, design, clicks, day, saves)
     if day.fault == "Worker crashes":
         sim.at(day.crash).crash(worker)
         sim.at(day.crash + DOWNTIME).restart(worker)
-    sim.run(until=end)
-    charges = vars(sim.node(ledger))["charges"]
+    sim.run(until=DAY + max(day.lateness, day.grace) + DOWNTIME + 1)
+    books: Any = sim.node(ledger)
+    # A stream job needs three intervals to notice a crash, and to recover.
+    sim.run(until=min(LATEST, sim.now + 3 * getattr(books, "interval", 0)))
+    _let_finish(sim, books)
+    charges = books.charges
     billed = [
         click._replace(billed=tuple(time for each, time in charges if each == name))
         for name, click in clicks.items()
     ]
-    return Billed(billed, saves)
+    return Billed(billed, saves, books.transactions)
+
+
+def _let_finish(sim: Simulation, books: designs.Ledger) -> None:
+    """Keep running while a slow design has yet to begin billing, or is still at it."""
+    while sim.now < LATEST:
+        if books.charges and all(time < sim.now - 3 for _, time in books.charges):
+            return
+        sim.run(until=sim.now + 1)
 
 
 def _add_consumer(
@@ -154,7 +184,7 @@ def _add_consumer(
         "Idempotent": designs.IdempotentLedger,
         "Nightly batch": designs.InvoiceLedger,
     }
-    sim.add("ledger", ledgers[design])
+    sim.add("ledger", type("Ledger", (WatchedLedger, ledgers[design]), {}))
     if design == "Nightly batch":
         sim.add("worker", designs.NightlyBatch, cutoff=DAY + day.grace)
     else:

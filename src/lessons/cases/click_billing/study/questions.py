@@ -13,15 +13,16 @@ PREDICTION = Quiz(
 
 PROBLEM = Quiz(
     "You receive 20,000 clicks per second, and phones may resend a click for up to "
-    "seven days. Remembering an ID takes 50 bytes. Campaigns must stop within a "
-    "minute of exhausting their budgets, and invoices are monthly. (a) How much state "
-    "does an idempotent consumer need? (b) What must it do with a click that is eight "
-    "days old? (c) 99.9% of duplicates come within ten minutes. Design something "
-    "cheaper.",
-    answer="(a) 20,000 × 604,800 × 50 bytes is about 600 GB. (b) Drop it. Its ID may "
-    "have been forgotten, and missing a click is better than billing it twice.",
+    "seven days. Remembering an ID takes 50 bytes. Campaigns must stop within a minute "
+    "of exhausting their budgets, and invoices are monthly.\n\n"
+    "(a) How much state does an idempotent consumer need?\n\n"
+    "(b) What must it do with a click that is eight days old?\n\n"
+    "(c) 99.9% of duplicates come within ten minutes. Design something cheaper.",
+    answer="(a) 20,000 × 604,800 × 50 bytes is about 600 GB.\n\n"
+    "(b) Drop it. Its ID may have been forgotten, and missing a click is better than "
+    "billing it twice.",
     why="(c) Enforce the budgets with a stream job that remembers ten minutes of IDs, "
-    "which is 600 MB. Compute the invoices with a batch that runs seven days after "
-    "the end of the month, and caps each at its budget. The job's rare duplicates "
-    "then stop a campaign slightly early, but nobody pays for them.",
+    "which is 600 MB. Compute the invoices with a batch that runs seven days after the "
+    "end of the month, and caps each at its budget. The job's rare duplicates then "
+    "stop a campaign slightly early, but nobody pays for them.",
 )

@@ -2,6 +2,7 @@
 
 from collections.abc import Awaitable, Callable, Sequence
 from dataclasses import dataclass
+from functools import reduce
 from itertools import product
 from random import Random
 from statistics import median
@@ -9,7 +10,8 @@ from typing import Any, NamedTuple
 
 from lessons.cases.last_ticket import designs
 from lessons.minimal import quorums
-from lessons.node import Client, Node
+from lessons.minimal.replicated_kv import OutcomeUnknown
+from lessons.node import Client, Node, TimedOut
 from lessons.sim import Constant, Link, Network, Simulation
 
 REGIONS = ("Virginia", "Dublin", "Sydney")
@@ -93,8 +95,9 @@ class Takings(NamedTuple):
 
     @property
     def unsold(self) -> int:
-        """The tickets that neither reached a buyer nor were stranded."""
-        return designs.STOCK - self.total("sold") - self.stranded
+        """The tickets that were wanted, but were neither sold nor stranded."""
+        wanted = min(designs.STOCK, len(self.purchases))
+        return wanted - self.total("sold") - self.stranded
 
     def wait(self, region: str) -> int | None:
         """Return a region's median time to get a ticket in milliseconds, if any."""
@@ -116,9 +119,15 @@ class Visit(Client):
         await self.sleep(OPENS + self.purchase.arrival)
         self.after(PATIENCE, self.spawn(self._keep_trying()).cancel)
 
+    async def _attempt(self) -> bool | None:
+        try:
+            return await self.buy()
+        except (TimedOut, OutcomeUnknown):
+            return None
+
     async def _keep_trying(self) -> None:
         began = self.now
-        while (sold := await self.buy()) is None:
+        while (sold := await self._attempt()) is None:
             await self.sleep(0.01)
         outcome = "sold" if sold else "sold out"
         self.purchase = self.purchase._replace(
@@ -213,7 +222,8 @@ def _recorded(design: str, servers: list[Any]) -> int:
         case "Raft":
             return max(len(each.store.data) for each in servers)
         case "CRDT counter":
-            return sum(each.state.counts.get(each.name, 0) for each in servers)
+            states = [each.state for each in servers]
+            return int(reduce(lambda one, other: one.merge(other), states).value)
         case "Quorum register":
             items = [each.current() for each in servers]
             return int(max(items, key=lambda item: item.version).value or 0)

@@ -8,10 +8,13 @@ from lessons.cases.lost_orders.study import model
 from lessons.cases.lost_orders.study.model import DELETE, Day, Recovery
 from lessons.lab import BoardLab, Challenge, Step, ask
 
-BACKUPS = "Disk + backups"
+BACKUPS = "Replicas + backups"
+ARCHIVING = [name for name, design in model.DESIGNS.items() if design().has_backups]
 LEGEND = {"kept": DOT, "lost": CROSS, "archived log": DASH, "base backup": SQUARE}
-ONLY_FOR = dict.fromkeys(("interval", "retention", "repair"), (BACKUPS,))
-MENUS = {"disaster": tuple(model.DISASTERS), "repair": model.REPAIRS}
+ONLY_FOR = dict.fromkeys(
+    ("interval", "retention", "repair"), ARCHIVING or list(model.DESIGNS)
+)
+MENUS = {"disaster": model.DISASTERS, "repair": model.REPAIRS}
 RANGES = {
     "strikes": Range("Time of the disaster", range(4, 19), "strikes at {}:00"),
     "interval": Range("Archive", (0.25, 0.5, 1, 2, 4), "every {:g} h"),
@@ -19,11 +22,11 @@ RANGES = {
     "unnoticed": Range("Unnoticed", (0, 1, 3, 6), "{} h"),
 }
 REASONS = {
-    "One disk": "the only copy was on a disk that is gone.",
     "Three replicas": "the newest order is on two disks, and survives if either does.",
     "Erasure code": "reading needs any four of the six disks, and writing needs all.",
     "Shared log": "every order is on at least four of the six disks.",
-    BACKUPS: "only the orders in the archive can be restored.",
+    "Disk + backups": "only the orders in the archive can be restored.",
+    BACKUPS: "an order survives if a remaining disk or the archive has it.",
 }
 
 
@@ -50,15 +53,15 @@ class Disaster(Comparison[Day, Recovery]):
     def strip(self, design: str) -> Strip:
         recovery = self.result(design)
         day = self.settings
-        disks = model.DESIGNS[design].names
-        left = set(disks) - set(model.DISASTERS[day.disaster])
+        store = recovery.store
         orders = recovery.orders.items()
         points = [(time, "kept" if is_kept else "lost") for time, is_kept in orders]
         noticed = day.strikes + day.unnoticed * (day.disaster == DELETE)
-        label = f"{len(left)} of {len(disks)} disks left"
+        label = f"{len(store.disks)} of {len(store.names)} disks left"
         verdict = [(f"{recovery.lost} lost", "failed" if recovery.lost else "ok")]
-        if not recovery.has_quorum:
+        if len(store.disks) < store.quorum:
             verdict.append(("writes stop", "pending"))
+        verdict.append((f"{recovery.space:.1f}× space", "muted"))
         lanes = [Lane(label, points, (day.strikes, noticed))]
         if archive := recovery.archive:
             log = [(change.time, "archived log") for change in archive.log]
@@ -67,11 +70,11 @@ class Disaster(Comparison[Day, Recovery]):
         return Strip(lanes, verdict)
 
     def reason(self, design: str) -> str:
-        if self.settings.disaster == "Lost region" and design != BACKUPS:
+        if self.settings.disaster == "Lost region" and design not in ARCHIVING:
             return "all of its disks were in that region."
         if self.settings.disaster != DELETE:
             return REASONS[design]
-        if design != BACKUPS:
+        if design not in ARCHIVING:
             return "the DELETE is stored as safely as any other write."
         first, *_, last = self.result(design).orders.values()
         if not first:

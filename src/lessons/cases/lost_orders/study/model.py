@@ -2,12 +2,14 @@
 
 from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
+from functools import cache
 from math import inf
 from random import Random
 from typing import NamedTuple
 
 from lessons.cases.lost_orders import designs
 from lessons.cases.lost_orders.designs import Archive, Change, OneDisk, Table, replay
+from lessons.node import require
 
 DAY = 24
 BASE_INTERVAL = 4
@@ -16,21 +18,14 @@ LATENCY = {"a": 1, "b": 2, "c": 3}
 STALL = 50
 STALL_CHANCE = 0.02
 DELETE = "Mistaken DELETE"
-#: The disks that each disaster destroys.
-DISASTERS = {
-    "Dead disk": ("a1",),
-    "Lost zone": ("a1", "a2"),
-    "Zone and a disk": ("a1", "a2", "b1"),
-    "Lost region": ("a1", "a2", "b1", "b2", "c1", "c2"),
-    DELETE: (),
-}
+DISASTERS = ("Dead disk", "Lost zone", "Zone and a disk", "Lost region", DELETE)
 REPAIRS = ("Restore in place", "Copy rows back")
-DESIGNS = {
-    "One disk": designs.OneDisk,
+DESIGNS: dict[str, type[OneDisk]] = {
     "Three replicas": designs.Replicas,
     "Erasure code": designs.ErasureCode,
     "Shared log": designs.SharedLog,
-    "Disk + backups": designs.OneDisk,
+    "Disk + backups": designs.DiskWithBackups,
+    "Replicas + backups": designs.ReplicasWithBackups,
 }
 
 
@@ -56,11 +51,19 @@ class Day:
 
 
 class Recovery(NamedTuple):
-    """Whether each time's order and a write quorum survived, and any backups."""
+    """What a disaster has left.
+
+    Attributes:
+        orders: Whether each order survived, by its time.
+        store: The design, with its remaining disks.
+        archive: Its backups, if it has any.
+        space: The size of its disks and backups, as a multiple of that of the orders.
+    """
 
     orders: Mapping[float, bool]
-    has_quorum: bool
+    store: OneDisk
     archive: Archive | None
+    space: float
 
     @property
     def lost(self) -> int:
@@ -68,8 +71,20 @@ class Recovery(NamedTuple):
         return sum(not is_kept for is_kept in self.orders.values())
 
 
+def destroyed(disaster: str, names: Sequence[str]) -> Sequence[str]:
+    """Return the disks that a disaster destroys. It strikes the nearest zone first."""
+    names = sorted(names)
+    in_zone = sum(name[0] == names[0][0] for name in names)
+    counts = (1, in_zone, in_zone + 1, len(names), 0)
+    return names[: dict(zip(DISASTERS, counts, strict=True))[disaster]]
+
+
 def acknowledgements(store: OneDisk, rng: Random) -> list[tuple[int, str]]:
     """Return the delays and names of the disks that form one write's quorum."""
+    for name in store.names:
+        require(name[:1] in LATENCY, "a disk", name, "in zone a, b or c")
+    count = len(store.names)
+    require(1 <= store.quorum <= count, "quorum", store.quorum, f"from 1 to {count}")
     delays = [
         (LATENCY[name[0]] + STALL * (rng.random() < STALL_CHANCE), name)
         for name in store.names
@@ -120,23 +135,27 @@ def survive(design: str, day: Day, seed: int | str = 1) -> Recovery:
         log.insert(len(keys), Change(day.strikes, dict.fromkeys(keys)))
     store = DESIGNS[design]()
     write(store, log, rng)
-    for name in DISASTERS[day.disaster]:
+    for name in destroyed(day.disaster, store.names):
         store.disks.pop(name, None)
     table = replay({}, store.recover())
-    archive = archived(log, day, now) if design == "Disk + backups" else None
+    archive = archived(log, day, now) if store.has_backups else None
+    copies = space(design)
     if archive:
+        rows = len(archive.log) + sum(map(len, archive.bases.values()))
+        copies += rows / len(orders)
         table = _repaired(table, archive, day)
     kept = {each.time: each.batch.items() <= table.items() for each in orders}
-    return Recovery(kept, len(store.disks) >= store.quorum, archive)
+    return Recovery(kept, store, archive, copies)
 
 
 def _repaired(table: Table, archive: Archive, day: Day) -> Table:
     if day.disaster != DELETE:
-        return table or archive.restore(before=inf)
+        return archive.restore(before=inf) | table
     restored = archive.restore(before=day.strikes)
     return restored | table if day.repair == "Copy rows back" else restored or table
 
 
+@cache
 def space(design: str) -> float:
     """Return the bytes on disk per byte of data, for a record of 2,000 bytes."""
     store = DESIGNS[design]()
@@ -144,11 +163,3 @@ def space(design: str) -> float:
         store.store(name, 0, {"order": "x" * 2000})
     disks = store.disks.values()
     return sum(len(disk.read(file)) for disk in disks for file in disk.files()) / 2000
-
-
-def stalled(design: str, seed: int, writes: int = 10_000) -> float:
-    """Return the share of writes that have to wait for a stalled disk."""
-    rng = Random(seed)
-    store = DESIGNS[design]()
-    slowest = [max(acknowledgements(store, rng)) for _ in range(writes)]
-    return sum(delay > STALL for delay, _ in slowest) / writes

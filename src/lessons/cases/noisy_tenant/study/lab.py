@@ -2,24 +2,26 @@
 
 from lessons.cases.chart import CROSS, DOT, SQUARE, TRIANGLE, Chart, Lane, Strip
 from lessons.cases.comparison import Comparison, Range
-from lessons.cases.noisy_tenant.designs import SERVERS, TENANTS
+from lessons.cases.noisy_tenant.designs import QUOTA, SERVERS, TENANTS
 from lessons.cases.noisy_tenant.study import model
 from lessons.cases.noisy_tenant.study.model import Service, Traffic
 from lessons.lab import BoardLab, Challenge, Step, ask
 
 LEGEND = {"Alice": SQUARE, "fine": DOT, "over 10% fail": TRIANGLE, "most fail": CROSS}
 MENUS = {"trouble": tuple(model.TROUBLES), "client": model.CLIENTS}
+WIDTHS = [width for width in (2, 4, 8) if width <= len(SERVERS)]
+TICKS = (*range(0, TENANTS - 1, max(10, TENANTS // 4)), TENANTS - 1)
 RANGES = {
     "alice": Range("Alice's place", range(TENANTS), "Alice is no. {}"),
     "load": Range("Normal load", (0.4, 0.5, 0.6, 0.7, 0.8, 0.9), "{:.0%}"),
-    "width": Range("Cell or shard", (2, 4, 8), "{} servers"),
+    "width": Range("Cell or shard", WIDTHS, "{} servers"),
 }
 REASONS = {
     "Hashing": "Alice's keys are everywhere, so she can use or harm every server.",
     "Ranges": "four tenants share both of Alice's servers, and ten share one.",
     "Cells": "neither Alice's requests nor her neighbours' retries leave her cell.",
     "Shuffle sharding": "retries help if the other replica has room.",
-    "Hashing + quota": "it admits 200 of Alice's requests a second.",
+    "Hashing + quota": f"it admits {QUOTA} of Alice's requests a second.",
 }
 
 
@@ -34,7 +36,7 @@ class SharedService(Comparison[Traffic, Service]):
     """The condition of every server and tenant under each design."""
 
     designs = tuple(model.DESIGNS)
-    chart = Chart((*range(0, TENANTS - 1, 10), TENANTS - 1), "no. {}", LEGEND)
+    chart = Chart(TICKS, "no. {}", LEGEND)
     menus = MENUS
     ranges = RANGES
     dragged = "alice"
@@ -66,6 +68,8 @@ class SharedService(Comparison[Traffic, Service]):
         traffic = self.settings
         if design == "Hashing + quota" and traffic.trouble == "Poison requests":
             return "poison requests stay within the quota."
+        if design == "Hashing + quota" and self.hurt(design):
+            return "the quota admits more than some servers have to spare."
         if design in ("Cells", "Shuffle sharding") and traffic.width == len(SERVERS):
             return "with all eight servers, this is just hashing."
         if design == "Shuffle sharding" and traffic.client == "No retries":

@@ -3,7 +3,6 @@
 from collections.abc import Callable, Mapping
 from dataclasses import dataclass
 from functools import cache, lru_cache
-from math import inf
 from random import Random
 from typing import NamedTuple
 
@@ -11,8 +10,7 @@ from lessons.cases.noisy_tenant import designs
 from lessons.cases.noisy_tenant.designs import SERVERS, TENANTS, Queue
 
 CAPACITY = 100  # Requests per second, for each server.
-QUOTA = 200  # Requests per second, for each tenant.
-DURATION = 4
+PATIENCE = 1  # The seconds for which a client waits for a server's answer.
 KEYS = 200  # For each tenant.
 TOLERATED = 0.1  # A tenant is hurt if a larger share of its requests fails.
 DESIGNS = {
@@ -20,7 +18,7 @@ DESIGNS = {
     "Ranges": designs.Ranges,
     "Cells": designs.Cells,
     "Shuffle sharding": designs.ShuffleSharding,
-    "Hashing + quota": designs.Hashing,
+    "Hashing + quota": designs.HashingWithQuota,
 }
 #: The requests per second that Alice sends.
 TROUBLES = {"Flood: 1,500/s": 1500, "Busy day: 180/s": 180, "Poison requests": 50}
@@ -37,13 +35,15 @@ class Traffic:
         load: The share of the total capacity that all tenants normally use.
         width: The number of servers in a cell or a shuffle shard.
         client: One of `CLIENTS`.
+        seconds: The length of the run.
     """
 
     trouble: str = "Flood: 1,500/s"
-    alice: int = 12
+    alice: int = min(12, TENANTS - 1)
     load: float = 0.4
     width: int = 2
     client: str = CLIENTS[0]
+    seconds: float = 4
 
 
 class Service(NamedTuple):
@@ -66,9 +66,9 @@ def requests(traffic: Traffic, seed: int | str) -> list[tuple[float, int, int]]:
     rates = [traffic.load * CAPACITY * len(SERVERS) / TENANTS] * TENANTS
     rates[traffic.alice] = TROUBLES[traffic.trouble]
     arrivals = sorted(
-        (rng.random() * DURATION, tenant)
+        (rng.random() * traffic.seconds, tenant)
         for tenant, rate in enumerate(rates)
-        for _ in range(round(rate * DURATION))
+        for _ in range(max(1, round(rate * traffic.seconds)))
     )
     return [(now, tenant, int(rng.random() * KEYS)) for now, tenant in arrivals]
 
@@ -85,19 +85,22 @@ def serve(design: str, traffic: Traffic, seed: int | str = 1) -> Service:
     """Run the traffic on one of the `DESIGNS`. The seed decides times and keys."""
     replicas = placement(DESIGNS[design], traffic.width)
     queues = {server: Queue(CAPACITY) for server in SERVERS}
-    quotas = [Queue(QUOTA) for _ in range(TENANTS)] if "quota" in design else []
-    attempts = 2 - CLIENTS.index(traffic.client)
+    entrance = DESIGNS[design](traffic.width)
+    crashed = set()
+    attempts = 1 if traffic.client == "No retries" else None
     offered = dict.fromkeys([*range(TENANTS), *SERVERS], 0)
     served = dict(offered)
     for now, tenant, key in requests(traffic, seed):
         offered[tenant] += 1
-        if quotas and not quotas[tenant].accept(now):
+        if not entrance.admits(tenant, now):
             continue
         for server in replicas(tenant, key)[:attempts]:
             offered[server] += 1
             if tenant == traffic.alice and traffic.trouble == "Poison requests":
-                queues[server].busy_until = inf
-            if queues[server].accept(now):
+                crashed.add(server)
+            queue = queues[server]
+            is_accepted = server not in crashed and queue.accept(now)
+            if is_accepted and queue.busy_until - now <= PATIENCE:
                 served[server] += 1
                 served[tenant] += 1
                 break

@@ -14,14 +14,15 @@ PREDICTION = Quiz(
 PROBLEM = Quiz(
     "A service has 6,000 tenants and 60 stateless servers, which run at 60% of their "
     "capacity. A bad release may affect at most 20% of the tenants, and a poison "
-    "request may take all servers away from at most about ten. (a) Choose cells and "
-    "shuffle shards. (b) What is the load on the survivors after such a request? "
+    "request may take all servers away from at most about ten.\n\n"
+    "(a) Choose cells and shuffle shards.\n\n"
+    "(b) What is the load on the survivors after such a request?\n\n"
     "(c) One tenant grows to need five servers' capacity. What do you do?",
     answer="(a) Use five cells of 12 servers and 1,200 tenants, and release to one at "
-    "a time. Shards of two give 66 combinations, with about 18 tenants each. Shards "
-    "of three give 220, with 5 or 6 each, so choose three. (b) Nine servers do the "
-    "work of twelve: 60% × 12 / 9 = 80%.",
+    "a time. Shards of two give 66 combinations, with about 18 tenants each. Shards of "
+    "three give 220, with 5 or 6 each, so choose three.\n\n"
+    "(b) Nine servers do the work of twelve: 60% × 12 / 9 = 80%.",
     why="(c) That tenant does not fit in its shard. A shard that had five servers' "
-    "worth of spare capacity would need 5 / 0.4 = 12.5 servers, which is more than "
-    "the whole cell. Give it a cell of its own.",
+    "worth of spare capacity would need 5 / 0.4 = 12.5 servers, which is more than the "
+    "whole cell. Give it a cell of its own.",
 )

@@ -32,7 +32,7 @@ REASONS = {
 
 def appearance(view: View) -> str:
     """Return the legend's name for a view."""
-    is_slow = view.outcome == "shown" and view.is_remote
+    is_slow = view.outcome == "shown" and view.wait > model.ONE_WAY
     return "shown slowly" if is_slow else view.outcome
 
 

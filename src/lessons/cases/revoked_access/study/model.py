@@ -1,13 +1,14 @@
 """Alice revokes Bob's access and then posts, while Bob and Carol keep looking."""
 
+from contextlib import suppress
 from dataclasses import dataclass
 from random import Random
-from typing import NamedTuple
+from typing import Any, NamedTuple
 
 from lessons.cases.revoked_access import designs
 from lessons.cases.revoked_access.designs import Post
 from lessons.minimal.cache import CacheNode, Delete
-from lessons.minimal.consistency_models import Follower, SessionClient
+from lessons.minimal.consistency_models import Follower
 from lessons.node import TimedOut
 from lessons.sim import Constant, Link, Network, Simulation
 
@@ -15,6 +16,7 @@ BEGINS = 20  # The follower has the first permissions by then. Times count from 
 REVOKED = 4
 LEADER_FAILS = 15
 DURATION = 30
+PATIENCE = 20  # How long the run continues, for the checks that are still waiting.
 ONE_WAY = 0.1  # Seconds between Virginia and Sydney.
 USERS = ("Bob", "Carol")
 FAULTS = ("No fault", "Invalidation is lost", "Leader fails at 15 s")
@@ -45,15 +47,16 @@ class Story:
 
 
 class View(NamedTuple):
-    """One attempt to see the latest post, and whether it involved the leader."""
+    """One attempt to see the latest post, whether it asked the leader, and its wait."""
 
     user: str
     time: float
-    outcome: str
-    is_remote: bool
+    outcome: str = "unanswered"
+    is_remote: bool = False
+    wait: float = 0
 
 
-class Alice(SessionClient):
+class Alice(designs.Author):
     """Shares a post with Bob and Carol, and a later one with Carol alone."""
 
     def __init__(self, story: Story) -> None:
@@ -63,18 +66,18 @@ class Alice(SessionClient):
     async def session(self) -> None:
         for user in ("Alice", *USERS):
             await self.put(user, "allowed")
-        await self.publish("old")
-        await self.sleep(BEGINS + REVOKED - self.now)
+        await self._post("old")
+        await self.sleep(max(0, BEGINS + REVOKED - self.now))
         await self.put("Bob", "denied")
         if self.story.fault != "Invalidation is lost":
             self.send("cache", Delete("Bob"))
         await self.sleep(max(0, BEGINS + self.story.posted - self.now))
-        await self.publish("new")
+        await self._post("new")
 
-    async def publish(self, text: str) -> None:
-        """Check our own permission at the leader, and store its position too."""
-        if await self.get("Alice", "leader") == "allowed":
-            self.send("web", Post(text, position=self.token))
+    async def _post(self, text: str) -> None:
+        while True:
+            with suppress(TimedOut):
+                return await self.publish("Alice", text)
 
     def on_deleted(self, sender: str, reply: object) -> None:
         """Ignore the cache's acknowledgement, for which nobody waits."""
@@ -84,7 +87,10 @@ class Viewers(designs.LeaderReads):
     """Makes a web server serve each user about once a second, and judges it."""
 
     def __init__(self, seed: int | str) -> None:
+        super().__init__()
         self.seed = seed
+        self.latest: Post | None = None
+        self._checks: dict[int, Any] = {}  # The coroutine of each view, by number.
         self.views: list[View] = []
 
     def start(self) -> None:
@@ -98,17 +104,30 @@ class Viewers(designs.LeaderReads):
         """Keep the latest post."""
         self.latest = post
 
+    def call(self, to: str, *arguments: Any, **options: Any) -> Any:
+        """Note which view asks the leader: the running one, or else the newest."""
+        if to == "leader" and self.views:
+            running = (n for n, check in self._checks.items() if check.cr_running)
+            self._note(next(running, -1), is_remote=True)
+        return super().call(to, *arguments, **options)
+
+    def _note(self, number: int, **changes: Any) -> None:
+        self.views[number] = self.views[number]._replace(**changes)
+
     async def _view(self, user: str, time: float) -> None:
         await self.sleep(BEGINS + time)
-        post = self.latest
+        number = len(self.views)
+        self.views.append(View(user, time))
+        if not (post := self.latest):
+            return
+        self._checks[number] = self.may_see(user, post)
         try:
-            outcome = "shown" if await self.may_see(user, post) else "denied"
+            outcome = "shown" if await self._checks[number] else "denied"
         except TimedOut:
             outcome = "unanswered"
         if outcome == "shown" and user == "Bob" and time > REVOKED:
             outcome = "leaked" if post.text == "new" else "old post"
-        is_remote = self.now - BEGINS - time > ONE_WAY
-        self.views.append(View(user, time, outcome, is_remote))
+        self._note(number, outcome=outcome, wait=self.now - BEGINS - time)
 
 
 def watch(design: str, story: Story, seed: int | str = 1) -> list[View]:
@@ -116,6 +135,7 @@ def watch(design: str, story: Story, seed: int | str = 1) -> list[View]:
     network = (
         Network(Link(Constant(0.001)))
         .between(["alice", "leader"], ["web", "cache"], Link(Constant(ONE_WAY)))
+        .between(["alice"], ["follower"], Link(Constant(ONE_WAY)))
         .between(["leader"], ["follower"], Link(Constant(story.lag)))
     )
     sim = Simulation(seed, network=network)
@@ -126,7 +146,7 @@ def watch(design: str, story: Story, seed: int | str = 1) -> list[View]:
     sim.add("alice", Alice, story=story)
     if story.fault == "Leader fails at 15 s":
         sim.at(BEGINS + LEADER_FAILS).crash("leader")
-    sim.run(until=BEGINS + DURATION + 1)
+    sim.run(until=BEGINS + DURATION + PATIENCE)
     return list(vars(sim.node("web"))["views"])
 
 

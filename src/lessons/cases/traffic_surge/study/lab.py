@@ -58,7 +58,7 @@ class TrafficSurge(Comparison[Surge, Outcome]):
         if not outcome.has_recovered:
             verdict.append(("stays down", "failed"))
         verdict.append((f"costs {outcome.cost}", "muted"))
-        prefix = "up to " if design == "Autoscale" else ""
+        prefix = "up to " if outcome.is_elastic else ""
         return Strip([Lane(f"{prefix}{outcome.servers} servers", [])], verdict, areas)
 
     def reason(self, design: str) -> str:

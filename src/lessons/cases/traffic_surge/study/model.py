@@ -2,9 +2,10 @@
 
 from collections import defaultdict
 from collections.abc import Callable, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from functools import lru_cache
 from itertools import count, islice
+from math import ceil
 from random import Random
 from typing import NamedTuple
 
@@ -13,7 +14,6 @@ from lessons.cases.traffic_surge.designs import Request
 
 BEGINS = 60  # In seconds.
 RAMP = 60
-DAY = 24 * 3600
 RETRIES = ("No retry budget", "Retry budget: 20%")
 #: The requests per second that the database can support.
 DATABASES = {"Ample database": 1000, "Database limit: 8/s": 8}
@@ -67,13 +67,15 @@ class Outcome(NamedTuple):
         longest_wait: The most seconds that one of them waited.
         cost: The server-hours of a day that is normal apart from this run.
         servers: The largest number of servers that were ready.
+        is_elastic: Whether that number changed.
     """
 
     arrived: Sequence[int]
     served: Sequence[int]
     longest_wait: int
-    cost: int
+    cost: float
     servers: int
+    is_elastic: bool
 
     @property
     def failed(self) -> int:
@@ -91,7 +93,7 @@ class Outcome(NamedTuple):
         return sum(self.served[-60:]) >= 0.95 * sum(self.arrived[-60:])
 
 
-@lru_cache(maxsize=1)  # All designs meet the same users.
+@lru_cache(maxsize=3)  # All designs meet the same users, with and without a surge.
 def first_attempts(surge: Surge, seed: int | str) -> list[tuple[Request, ...]]:
     """Return the requests of the users who arrive in each second."""
     rng = Random(seed)
@@ -105,6 +107,20 @@ def first_attempts(surge: Surge, seed: int | str) -> list[tuple[Request, ...]]:
 
 def meet(design: str, surge: Surge, seed: int | str = 1) -> Outcome:
     """Run a surge on one of the `DESIGNS`. The seed decides the arrivals."""
+    outcome = _run(design, surge, seed)
+    quiet = replace(surge, factor=1, ends=0, minutes=240 if outcome.is_elastic else 1)
+    rest_of_day = _quiet_cost(design, quiet, seed) * (24 - surge.minutes / 60)
+    return outcome._replace(cost=round(outcome.cost + rest_of_day))
+
+
+@lru_cache(maxsize=256)
+def _quiet_cost(design: str, quiet: Surge, seed: int | str) -> float:
+    """Measure the usual hourly cost. An autoscaler also reacts to random variation."""
+    return _run(design, quiet, seed).cost * 60 / quiet.minutes
+
+
+def _run(design: str, surge: Surge, seed: int | str) -> Outcome:
+    """Return an outcome whose cost is that of this run alone."""
     rng = Random(seed)
     seconds = range(60 * surge.minutes)
     attempts = first_attempts(surge, seed)
@@ -112,11 +128,10 @@ def meet(design: str, surge: Surge, seed: int | str = 1) -> Outcome:
     arrival_of = [request.sent for requests in attempts for request in requests]
     sent = defaultdict(list, {now: list(attempts[now]) for now in seconds})
     service = DESIGNS[design](surge)
-    rest_of_day = service.fleet.count * (DAY - len(seconds))
     waits: dict[int, int] = {}
-    servers = 0
+    sizes = set()
     for now in seconds:
-        servers = max(servers, service.fleet.ready)
+        sizes.add(service.fleet.ready)
         for request in sent[now]:
             service.offer(request)
         for request in service.work(now, DATABASES[surge.database]):
@@ -125,11 +140,13 @@ def meet(design: str, surge: Surge, seed: int | str = 1) -> Outcome:
         for request in sent.pop(now - surge.patience, []):
             if request.user in waits:
                 continue
-            if delay := service.retry_delay(request, rng):
-                retry = Request(request.user, now + delay, request.attempt + 1)
+            if (delay := service.retry_delay(request, rng)) is not None:
+                due = now + max(1, ceil(delay))  # This second's work is already done.
+                retry = Request(request.user, due, request.attempt + 1)
                 sent[retry.sent].append(retry)
     served = [0] * len(seconds)
     for user in waits:
         served[arrival_of[user]] += 1
-    cost = round((service.fleet.cost + rest_of_day) / 3600)
-    return Outcome(arrived, served, max(waits.values(), default=0), cost, servers)
+    longest = max(waits.values(), default=0)
+    cost = service.fleet.cost / 3600
+    return Outcome(arrived, served, longest, cost, max(sizes), len(sizes) > 1)
