@@ -16,7 +16,7 @@ from tests.cases.seeds import SEEDS
 def test_each_design_loses_what_the_page_says(seed: int) -> None:
     rng = Random(seed)
     day = Day(strikes=rng.randint(9, 18), interval=rng.choice([0.5, 1, 2]))
-    every = 2 * day.strikes
+    every = int(2 * day.strikes)
     for disaster, possible in {
         "Dead disk": [[0, 0, 0]],
         "Lost zone": [[0, 0, 0]],

@@ -9,6 +9,7 @@ import { Parking, offsetAt } from "./parking.js";
 // Below these scales the text would be too small, so the picture scrolls instead.
 const MIN_SCALE = { wide: 12 / 13, narrow: 0.85 };
 const NEAR_NODE = 0.15; // a part of a message's way
+const NOTE_HEIGHT = 16; // pixels by which a picture may shrink further, for the note about an edit
 const MAX_SCALE = 1.2;
 const TYPES = { button: ButtonControl, editor: EditorControl, input: InputControl, shape: ShapeControl };
 
@@ -54,7 +55,8 @@ export class Picture {
     const mayScroll = this.lab.isLive && this.lab.timeline.time === null && this.lab.isSettled;
     const { layout } = this.lab;
     const least = Math.min(this.lab.host.minScale?.[layout] ?? MIN_SCALE[layout], mayScroll ? 1 : across);
-    this.scale = clamp(fitting, least, MAX_SCALE);
+    const forNote = this.lab.display?.edit ? NOTE_HEIGHT / height : 0;
+    this.scale = clamp(fitting, least - forNote, MAX_SCALE);
     setAttribute(this.drawing.picture, "viewBox", box.join(" "));
     this.sheet.style.width = `${width * this.scale}px`;
     this.sheet.style.height = `${height * this.scale}px`;
