@@ -1,18 +1,18 @@
 """PBFT's rules, checked against messages that a faulty replica could construct."""
 
+from collections import Counter
 from dataclasses import replace
 
 import pytest
 
 from lessons.agreement.byzantine.study.checks import naive
-from lessons.agreement.byzantine.study.checks.nodes import PAYMENTS
+from lessons.agreement.byzantine.study.checks.nodes import PAYMENTS, Payer
 from lessons.agreement.byzantine.study.checks.scenarios import (
     cluster,
     lying_new_primary,
     names,
     slow_network,
 )
-from lessons.agreement.byzantine.study.experiments import count_messages
 from lessons.agreement.byzantine.study.twins import count_failures
 from lessons.minimal.byzantine import (
     CAPACITY,
@@ -28,6 +28,7 @@ from lessons.minimal.byzantine import (
     ViewChange,
 )
 from lessons.sim import Simulation
+from lessons.trace import Sent
 
 BOB, CAROL = PAYMENTS.values()
 
@@ -175,7 +176,11 @@ def test_a_lying_new_primary_is_replaced() -> None:
 
 @pytest.mark.parametrize("n", [4, 7])
 def test_the_normal_case_sends_the_messages_of_the_paper(n: int) -> None:
-    assert count_messages(n) == {
+    sim = cluster(n=n, f=(n - 1) // 3)
+    sim.add("alice", Payer)
+    sim.at(0.01).ask("alice", "submit", ["pay Bob"])
+    sent = sim.run(until=1.0).only(Sent)
+    assert Counter(type(each.message).__name__ for each in sent) == {
         "Request": n,
         "PrePrepare": n - 1,
         "Prepare": (n - 1) ** 2,

@@ -15,7 +15,6 @@ from lessons.agreement.isolation.study.checks.scenarios import (
     is_correct,
 )
 from lessons.agreement.isolation.study.checks.workload import INITIAL
-from lessons.agreement.isolation.study.experiments import conflicts
 from lessons.agreement.isolation.study.lab.model import PROGRAMS, interleave
 from lessons.agreement.isolation.study.schedules import LEVELS, run
 from lessons.agreement.isolation.study.true_time import EPSILON, add_nodes
@@ -23,6 +22,7 @@ from lessons.lab import Session, find, setting
 from lessons.minimal.isolation import Decision, LockingShard, Shard
 from lessons.sim import Link, Simulation, Uniform
 from lessons.trace import Trace
+from tests.edits import sources
 from tests.effort import MINIMAL_SEEDS
 from tests.lab.playing import play
 
@@ -165,7 +165,14 @@ def test_a_schedule_of_the_lab_has_a_cycle_exactly_if_it_has_no_order(program, l
 
 
 def test_conflicts_are_as_frequent_as_the_chapter_predicts():
-    counts = [tuple(conflicts(design, 4).values()) for design in LEVELS.values()]
+    (cell,) = [
+        text for text in sources("isolation", "code") if "def conflicts(" in text
+    ]
+    page = {}
+    exec(cell.partition("\nrows = ")[0], page)
+    counts = [
+        tuple(page["conflicts"](design, 4).values()) for design in LEVELS.values()
+    ]
     assert counts == [(4, 0, 0), (1, 3, 0), (0, 6, 0), (0, 6, 6)]
 
 

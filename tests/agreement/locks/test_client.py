@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from itertools import pairwise
 from math import nan
+from statistics import fmean
 from typing import Any
 
 import pytest
@@ -12,7 +13,6 @@ from lessons.agreement.locks import LockBusy, LockClient, LockEvent, lease_valid
 from lessons.agreement.locks.study.checks.invariants import linearizability
 from lessons.agreement.locks.study.checks.scenarios import pause, scripted
 from lessons.agreement.locks.study.checks.workload import ScriptedLockClient
-from lessons.agreement.locks.study.experiments import failover_time
 from lessons.agreement.replicated_kv import BadCommand, Limits
 from lessons.node import Rejected
 from tests.agreement.locks.world import SERVERS, ScriptRunner, result, world
@@ -270,3 +270,23 @@ def test_a_session_that_is_granted_late_is_renewed_in_time() -> None:
     granted, held = result(sim, "alice")
     assert granted + 4.0 / 3 > lease_valid_until(1.0, 4.0) > granted
     assert held
+
+
+def failover_time(ttl: float, crashes: int = 4) -> float:
+    """Return the mean seconds from a holder's crash until the next grant.
+
+    The crashes are spread evenly between two renewals.
+    """
+    waits = []
+    for number in range(crashes):
+        sim = scripted(clients=("alice", "bob"))
+        crash = 0.25 + ttl / 3 * (1 + (number + 0.5) / crashes)
+        sim.at(0.2).ask("alice", "acquire", ["report", "exclusive", 0.0, ttl])
+        sim.at(0.3).ask("bob", "acquire", ["report", "exclusive", 60.0, 60.0])
+        sim.at(crash).crash("alice")
+        waits += [
+            each.called - crash
+            for each in sim.run(crash + ttl + 0.2).history()
+            if each.client == "bob"
+        ]
+    return fmean(waits)

@@ -56,12 +56,12 @@ def test_storage_remembers_the_highest_token_after_a_restart() -> None:
 
 
 def test_the_invariants_hold_under_random_faults() -> None:
-    assert not sweep(busy_lock, range(20), until=4.0).failures
+    assert not sweep(busy_lock, range(20), until=10.0).failures
 
 
 @pytest.mark.parametrize("design", [naive.NoFencing, naive.ForgetsHolder])
 def test_the_sweep_detects_naive_designs(design: type) -> None:
-    assert sweep(partial(busy_lock, design=design), range(15), until=4.0).failures
+    assert sweep(partial(busy_lock, design=design), range(15), until=10.0).failures
 
 
 @pytest.mark.parametrize(

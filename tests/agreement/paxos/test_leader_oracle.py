@@ -16,7 +16,7 @@ def design() -> Any:
     notebook = json.loads((ROOT / "notebooks/agreement/paxos.ipynb").read_text("utf8"))
     sources = ("".join(cell["source"]) for cell in notebook["cells"])
     (cell,) = (source for source in sources if "class FollowsOmega" in source)
-    names = {"Proposer": Proposer}
+    names = {"Agent": Proposer}
     exec(cell, names)
     return names["FollowsOmega"]
 

@@ -177,8 +177,13 @@ def test_duelling_proposers_need_backoff() -> None:
     sim.run(until=4.99)
     assert sim.state["p2"].ballot == 100
     assert not any(sim.state[name].votes for name in scenarios.ACCEPTORS)
-    assert experiments.duel_duration(seed=1, backoff=0.08) < 1.0
+    sim = scenarios.duel(backoff=0.08)
+    sim.run(until=1.0)
+    assert decisions(sim.state)
 
 
 def test_a_decision_takes_four_message_delays() -> None:
-    assert experiments.single_decree_delays() == 4
+    sim = scenarios.cluster(latency=0.01)
+    sim.at(0.0).ask("p1", "propose")
+    decided = experiments.first_change(sim.run(until=0.1), "decision")
+    assert decided == pytest.approx(0.04)

@@ -121,7 +121,7 @@ class KVClient(RetryingClient):
         )
 
     async def cas(self, key: str, old: Value, new: str | bytes) -> bool:
-        """Compare and swap: write ``new`` if the current value is ``old``.
+        """Compare-and-set: write ``new`` if the current value is ``old``.
 
         Args:
             key: The key to update.

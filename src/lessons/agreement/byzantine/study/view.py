@@ -1,5 +1,6 @@
 """Pictures and tables of runs: who heard what from whom, and what they executed."""
 
+from itertools import zip_longest
 from typing import Any
 
 from lessons.minimal.byzantine import PrePrepare, Request, Vote
@@ -23,6 +24,13 @@ from lessons.viz.draw.tones import Tone
 TONES = {"pay Bob": 0, "pay Carol": 1}
 
 
+def disputed_slot(moment: Moment) -> int:
+    """Return the first slot in which the logs differ, or 0."""
+    logs = [node.fields.get("log", ()) for node in moment.servers]
+    slots = enumerate(zip_longest(*logs))
+    return next((slot for slot, each in slots if len(set(each) - {None}) > 1), 0)
+
+
 def correct_replica(moment: Moment, name: str) -> Box:
     """Draw the votes that a replica has seen for slot 0, and what it executed."""
     node = moment[name]
@@ -37,12 +45,15 @@ def correct_replica(moment: Moment, name: str) -> Box:
     outcome: Content = Text("nothing executed", tone="muted")
     violated = moment.violation.invariant if moment.violation else ""
     prepared = [request for _, slot, request in node.certified if slot == 0]
-    if node.log:
+    shown = disputed_slot(moment)
+    if len(node.log) > shown:
         tone = "failed" if moment.violation else "ok"
-        outcome = Chip(node.log[0].operation, tone=tone)
-        outcome = [Text("executed", bold=True), outcome]
+        title = f"executed in slot {shown}" if shown else "executed"
+        outcome = [Text(title, bold=True), Chip(node.log[shown].operation, tone=tone)]
         if violated == "RequestValidity":
             outcome = [outcome, Text("forged", tone="failed", bold=True)]
+    elif shown:
+        outcome = Text(f"nothing in slot {shown}", tone="muted")
     elif prepared:
         tone = "failed" if violated == "UniquePrepared" else "pending"
         outcome = [Text("prepared", bold=True), Chip(prepared[0].operation, tone=tone)]

@@ -116,9 +116,16 @@ def client(moment: Moment, name: str) -> Box:
 
 
 def audited(moment: Moment) -> dict[int, int]:
-    """Return the rows that Carol has read."""
+    """Return the rows that Carol has read, if she has just audited both accounts."""
     steps = moment["carol"].fields.get("steps") if "carol" in moment.nodes else ()
-    return steps[0].rows if steps else {}
+    if not steps or len(steps) > 1 or list(steps[0].rows) != [1, 2]:
+        return {}
+    rows: dict[int, int] = steps[0].rows
+    for key, value in rows.items():
+        chain = moment[f"s{key}"].fields.get("chains", {}).get(key, {})
+        if [chain[time] for time in sorted(chain)[-3:]].count(value) != 1:
+            return {}  # The picture does not show which version she saw.
+    return rows
 
 
 def locking_shard(moment: Moment, name: str) -> Box:
@@ -143,7 +150,9 @@ def shard(moment: Moment, name: str) -> Box:
             seen = audited(moment).get(key) == value
             tone = "failed" if moment.violation else "ok"
             text = f"{value}\nat {time}"
-            chip_key = f"v{key}.{value}" if "carol" in moment.nodes else None
+            is_unique = list(chains[key].values()).count(value) == 1
+            has_key = seen or (is_unique and "carol" in moment.nodes)
+            chip_key = f"v{key}.{value}" if has_key else None
             row.append(Chip(text, key=chip_key, tone=tone if seen else None, width=70))
         prepared = [value for other, value in pending if other == key]
         row += [Chip(f"{value}\nprepared", tone="pending") for value in prepared]

@@ -69,7 +69,8 @@ class MonotonicTokens:
                 if server.token <= self.highest:
                     return f"token {server.token} is granted a second time"
                 self.highest = server.token
-            self.previous = grant
+                # A restart may revive the last grant, which is not a new one.
+                self.previous = grant
         return None
 
 

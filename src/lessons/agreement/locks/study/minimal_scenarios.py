@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from lessons.agreement.locks.study.minimal_invariants import LEASING, NoStaleWrites
 from lessons.check import with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.locks import (
     Document,
     Lease,
@@ -26,6 +28,8 @@ from lessons.sim import (
     script,
 )
 
+TTL = LockServer().ttl
+BUSY_PERIOD = 10.0  # Seconds.
 STEADY = Link(Constant(0.02))
 PAUSED_HOLDER = (
     "0.05 alice acquire; 0.4 pause alice; 0.45 alice write Alice; 1.15 bob acquire; "
@@ -38,6 +42,11 @@ INTERLEAVED_UPDATES = (
 )
 RESTART_WHILE_FREE = (
     "0.05 alice acquire; 0.15 alice release; 0.2 restart lock; 0.3 bob acquire"
+)
+LATE_RENEWAL = (
+    "0.01 drift_clock alice 0.905; 0.05 alice acquire; 0.1 alice write; "
+    "0.2 pause alice; 1.04 resume alice; 1.05 delay alice lock 2 0.03; "
+    "1.3 alice release"
 )
 SERVER_RESTART = "0.05 alice acquire; 0.2 restart lock; 0.3 bob acquire"
 
@@ -135,13 +144,15 @@ class BusyClient(WatchedClient):
     """Competes for the lock, and updates the document whenever it wins."""
 
     async def session(self) -> None:
-        """Acquire, read, write and release, for ever."""
-        while True:
-            await self.sleep(self.rng.uniform(0.05, 0.3))
+        """Acquire, read, write and release, until the busy period ends."""
+        while self.now < BUSY_PERIOD:
+            await self.sleep(self.rng.uniform(0.05, 0.5))
             await self.ask_acquire()
             if self.working is not None:
                 await self.ask_read()
-                await self.sleep(self.rng.uniform(0.0, 0.4))
+                await self.sleep(self.rng.uniform(0.0, 1.0))
+                if self.rng.random() < 0.3:
+                    await self.ask_read()
                 await self.ask_write()
                 await self.ask_release()
 
@@ -150,7 +161,7 @@ def cluster(
     *designs: type[Node],
     seed: int | str = 1,
     network: Link = STEADY,
-    ttl: float = 1.0,
+    ttl: float = TTL,
     client: type[WatchedClient] = WatchedClient,
 ) -> Simulation:
     """Build the nodes lock, storage, alice and bob.
@@ -192,14 +203,49 @@ def slow_clock(design: type[Node] = LeaseClient) -> Simulation:
 
 
 def busy_lock(seed: int, design: type[Node] = Storage) -> Simulation:
-    """Two clients compete for 4 s under pauses, crashes, loss and clock drift."""
+    """Two clients compete under pauses, crashes, loss and clock drift.
+
+    In seed 0, a renewal arrives just after the expiry, which faults rarely arrange.
+    """
+    if seed == 0:
+        return scripted_run(LATE_RENEWAL, design)
     network = Link(Uniform(0.001, 0.04), loss=0.05, duplicate=0.05)
-    sim = cluster(design, seed=seed, network=network, ttl=0.3, client=BusyClient)
+    sim = cluster(design, seed=seed, network=network, client=BusyClient)
     rng = sim.world.rng_for("faults")
     for name in sim.kinds:
-        sim.at(0.0).drift_clock(name, rng.uniform(0.95, 1.05))
+        sim.at(0.0).drift_clock(name, rng.choice((0.95, 1.05)))
     crashes = Nemesis(("crash",), every=1.0, duration=0.1)
-    pauses = Nemesis(("pause",), every=0.7, duration=0.7)
-    sim.apply(crashes.plan(rng, tuple(sim.kinds), 0.0, 4.0))
-    sim.apply(pauses.plan(rng, ("alice", "bob"), 0.0, 4.0))
+    pauses = Nemesis(("pause",), every=2.0, duration=1.8)
+    sim.apply(crashes.plan(rng, tuple(sim.kinds), 0.0, BUSY_PERIOD))
+    sim.apply(pauses.plan(rng, ("alice", "bob"), 0.0, BUSY_PERIOD))
+    for _ in range(3):
+        sim.at(rng.uniform(1.0, BUSY_PERIOD)).replay_messages(8)
     return sim
+
+
+def acquires(sim: Simulation, name: str) -> bool:
+    """Let a client keep asking for the lock, and return whether it gets it."""
+
+    def attempt() -> bool:
+        sim.faults.ask(name, "acquire")
+        return sim.state[name].working is not None
+
+    return eventually(sim, attempt, within=5 + 5 * TTL, every=0.1 + TTL / 10)
+
+
+def LockIsHandedOver(sim: Simulation) -> Iterator[str]:
+    """A client can keep the lock by renewing it, and another gets it after a crash."""
+    sim.faults.set_link(loss=0.0)
+    if not acquires(sim, "alice"):
+        yield "Alice cannot acquire the lock"
+        return
+    sim.run(sim.now + 2 * TTL)
+    alice: Any = sim.node("alice")
+    if not alice.holds(alice.lease):
+        yield "Alice loses her lease, although nothing fails"
+        return
+    sim.faults.crash("alice")
+    if sim.world.rng_for("handover").random() < 0.5:
+        sim.faults.restart("lock")
+    if not acquires(sim, "bob"):
+        yield "Bob cannot acquire the lock after Alice has crashed"

@@ -2,8 +2,7 @@
 
 from lessons.agreement.paxos import BenOr
 from lessons.agreement.paxos.messages import AcceptSlot
-from lessons.agreement.paxos.study.checks.invariants import decisions
-from lessons.agreement.paxos.study.checks.scenarios import cluster, duel, log_cluster
+from lessons.agreement.paxos.study.checks.scenarios import log_cluster
 from lessons.sim import Constant, Link, Simulation
 from lessons.trace import Changed, Sent, Trace
 
@@ -15,13 +14,6 @@ def first_change(trace: Trace, field: str) -> float:
     return next(event.time for event in trace.only(Changed) if event.after.get(field))
 
 
-def single_decree_delays() -> int:
-    """Count the message delays from a proposal to the proposer's decision."""
-    sim = cluster(latency=LATENCY)
-    sim.at(0.0).ask("p1", "propose")
-    return round(first_change(sim.run(until=0.1), "decision") / LATENCY)
-
-
 def stable_leader_delays() -> int:
     """Count the message delays from a leader's proposal to its delivery."""
     sim = log_cluster()
@@ -29,15 +21,6 @@ def stable_leader_delays() -> int:
     trace = sim.run(until=0.5)
     accepts = [e for e in trace.only(Sent) if isinstance(e.message, AcceptSlot)]
     return round((first_change(trace, "delivered") - accepts[0].time) / LATENCY)
-
-
-def duel_duration(seed: int, backoff: float) -> float:
-    """Return the seconds until a duelling proposer decides. ``backoff`` must be > 0."""
-    sim = duel(seed, backoff)
-    sim.set_invariants(())
-    while not decisions(sim.state):
-        sim.run(until=sim.now + 0.5)
-    return first_change(sim.trace, "decision")
 
 
 def ben_or_rounds(seed: int, f: int) -> int:

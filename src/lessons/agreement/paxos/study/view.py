@@ -4,7 +4,6 @@ from functools import partial
 from typing import Any
 
 from lessons.agreement.paxos.study.checks.invariants import chosen_votes
-from lessons.agreement.paxos.study.checks.scenarios import ACCEPTORS, PROPOSERS
 from lessons.agreement.paxos.study.checks.workload import CUSTOMERS
 from lessons.minimal.paxos import (
     Accept,
@@ -74,7 +73,9 @@ def cell(moment: Moment, name: str, ballot: int) -> Content:
 
 def draw(moment: Moment, *, paxos: bool = True) -> Content:
     """Draw the nodes above the latest ballots, and outline each majority of votes."""
-    records = {name: moment[name].fields for name in ACCEPTORS}
+    records = {
+        name: moment[name].fields for name in moment.nodes if name not in CUSTOMERS
+    }
     chosen = chosen_votes([fields.get("votes", ()) for fields in records.values()])
     first_wins: dict[str, Vote] = {vote.value: vote for vote in reversed(chosen)}
     ballots = {1, 2}
@@ -86,7 +87,7 @@ def draw(moment: Moment, *, paxos: bool = True) -> Content:
 
     tone = "failed" if len(first_wins) > 1 else "ok"
     rows: list[list[Content]] = [
-        [None, *(acceptor(moment, name, paxos=paxos) for name in ACCEPTORS)]
+        [None, *(acceptor(moment, name, paxos=paxos) for name in records)]
     ]
     for ballot in shown:
         title = f"{'ballot' if paxos else 'write'} {ballot}"
@@ -94,16 +95,20 @@ def draw(moment: Moment, *, paxos: bool = True) -> Content:
         if any(vote.ballot == ballot for vote in chosen):
             result = "chosen" if paxos else "majority"
             heading = Text(f"{title}\n{result}", tone=tone, bold=True)
-        rows.append([heading, *(cell(moment, name, ballot) for name in ACCEPTORS)])
+        rows.append([heading, *(cell(moment, name, ballot) for name in records)])
     outlines = [
         Region(
-            [f"{n} {vote.ballot}" for n in ACCEPTORS if vote in records[n]["votes"]],
+            [f"{n} {vote.ballot}" for n in records if vote in records[n]["votes"]],
             tone=tone,
         )
         for vote in chosen
         if vote.ballot in shown
     ]
-    proposers = [proposer(moment, name, paxos=paxos) for name in PROPOSERS]
+    proposers = [
+        proposer(moment, name, paxos=paxos)
+        for name in CUSTOMERS
+        if name in moment.nodes
+    ]
     layout = Responsive(
         Column([Row(proposers, gap=90), Grid(rows, gap=44, row_gap=17)], gap=68),
         Column([Row(proposers, gap=12), Grid(rows, gap=8, row_gap=22)], gap=70),

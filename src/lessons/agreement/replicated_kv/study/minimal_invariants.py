@@ -7,6 +7,7 @@ from typing import Any
 
 from lessons.agreement.replicated_kv.study.checks import invariants
 from lessons.agreement.replicated_kv.study.checks.workload import SHARED
+from lessons.check import invariant
 from lessons.check.consistency.budget import STATES
 from lessons.sim import Simulation
 from lessons.trace import Operation
@@ -22,15 +23,18 @@ def call(name: str, args: Any) -> str:
 
 def unexplained(history: Sequence[Operation]) -> Operation | None:
     """Return the first operation whose result no order of the history explains."""
+    if not history:
+        return None
     window = invariants.check_history(history, SHARED, STATES).window
     return max(window.core, key=lambda op: op.returned or 0) if window else None
 
 
+@invariant("Every operation appears to take effect between its call and its return.")
 def Linearizable(sim: Simulation) -> str | None:
     """Check the history at the end of a run."""
     wrong = unexplained(sim.trace.history())
     if wrong is None:
-        return invariants.Linearizable(sim)  # The history may be empty or undecided.
+        return None
     return (
         f"{wrong.client.title()}'s {call(wrong.name, wrong.args)} returned "
         f"{wrong.value}, which a single copy could not have returned"

@@ -33,7 +33,7 @@ class NoSavedResults(KVServer):
     """Skips duplicates, but works out their results from the current state."""
 
     def apply_once(self, command: Command) -> Result:
-        """Repeat the comparison of a duplicate compare-and-swap."""
+        """Repeat the comparison of a duplicate compare-and-set."""
         latest = self.sessions.get(command.session)
         is_retry = latest is not None and latest.sequence == command.sequence
         if is_retry and command.operation == "cas":

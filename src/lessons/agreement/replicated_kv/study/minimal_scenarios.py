@@ -4,14 +4,16 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from random import Random
 from typing import ClassVar
 
 from lessons.agreement.replicated_kv.study.checks.invariants import (
     ExactlyOnce,
-    Linearizable,
     SameState,
 )
+from lessons.agreement.replicated_kv.study.minimal_invariants import Linearizable
 from lessons.check import Sweep, with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.replicated_kv import (
     Command,
     KVClient,
@@ -92,26 +94,45 @@ class WatchedServer(Audited):
 class ScriptedClient(KVClient):
     """Performs the operations that a scenario asks for."""
 
+    is_busy = False
+    last_read: Result = None
+
     async def ask_execute(self, operation: str, args: list[str | None]) -> None:
         """Perform one operation, whose outcome goes into the history."""
+        while self.is_busy:  # A session allows only one request at a time.
+            await self.sleep(0.01)
+        self.is_busy = True
         with suppress(OutcomeUnknown):
-            await self.execute(operation, *args)
+            result = await self.execute(operation, *args)
+            if operation == "get":
+                self.last_read = result
+        self.is_busy = False
 
 
 class RandomClient(ScriptedClient):
     """Performs random operations on one key, and sometimes gives up early."""
 
+    watched = ("has_finished",)
+    has_finished = False
+
     async def session(self) -> None:
-        """Perform the operations, and finish with a read that keeps retrying."""
+        """Perform the operations, and then read until a read succeeds."""
         for number in range(OPERATIONS):
             await self.sleep(0.1 * self.rng.random())
-            self.max_attempts = self.rng.choice((2, 20))
+            self.max_attempts = self.rng.choice((2, KVClient.max_attempts))
             value = f"{self.name[0]}{number}"
-            operation = self.rng.choice(("get", "put", "append", "append", "cas"))
-            others = {"get": [], "cas": [self.rng.choice((None, "a0", "b0")), value]}
+            operation = self.rng.choice(("get", "get", "put", "append", "cas"))
+            expected = str(self.last_read) if self.last_read else None
+            others = {"get": [], "cas": [expected, value]}
             await self.ask_execute(operation, ["x", *others.get(operation, [value])])
-        self.max_attempts = 200
-        await self.ask_execute("get", ["x"])
+        self.max_attempts = KVClient.max_attempts
+        pause = 0.05
+        while not self.has_finished:
+            await self.sleep(pause)
+            pause *= 2  # Every failed attempt lengthens the log.
+            with suppress(OutcomeUnknown):
+                await self.execute("get", "x")
+                self.has_finished = True
 
 
 def scripted(design: type[KVServer], n2_timeout: float = NEVER) -> Simulation:
@@ -163,31 +184,35 @@ def deposed_leader(design: type[KVServer]) -> Simulation:
 
 
 def with_faults(seed: int, design: type[KVServer] = KVServer) -> Simulation:
-    """Build three servers and two random clients, with faults for one second."""
+    """Build three servers and two random clients, with faults for one second.
+
+    Alice also restarts, old requests arrive again, and one server finally stays down.
+    """
+    rng = Random(seed)
     sim = Simulation(
         seed,
         network=Link(LogNormal(0.005, 0.8), loss=0.05, duplicate=0.05),
         disk=DiskModel(sync=0.001, keep=0.5),
         invariants=INVARIANTS,
     )
-    sim.add(SERVERS, with_mixin(design, Audited))
+    sim.add(SERVERS, with_mixin(design, WatchedServer))
     sim.add(["alice", "bob"], RandomClient, servers=SERVERS)
     sim.inject_random_faults(Nemesis(every=0.15, duration=0.3), 1.0)
+    sim.at(rng.uniform(0.4, 1.0)).restart("alice")
+    sim.at(rng.uniform(0.6, 1.0)).replay_messages(30)
+    sim.at(1.05).crash(rng.choice(SERVERS))
     return sim
 
 
 def AllOperationsComplete(sim: Simulation) -> Iterator[str]:
-    """Soon after the last fault, both clients complete their final read."""
-    deadline = sim.now + 15.0
-    while sim.violation is None:
-        history = sim.trace.history()
-        latest = {operation.client: operation.outcome for operation in history}
-        if len(history) == 2 * (OPERATIONS + 1) and set(latest.values()) == {"ok"}:
-            return
-        if sim.now > deadline:
-            yield f"after {len(history)} operations, the last outcomes are {latest}"
-            return
-        sim.run(until=sim.now + 0.2)
+    """While a majority can communicate, both clients complete their final read."""
+
+    def waiting() -> list[str]:
+        clients = sim.state.watching("has_finished")
+        return [client.name.title() for client in clients if not client.has_finished]
+
+    if not eventually(sim, lambda: not waiting(), within=15.0, every=0.2):
+        yield f"{waiting()[0]} is still trying"
 
 
 MINIMAL_SWEEP = Sweep(

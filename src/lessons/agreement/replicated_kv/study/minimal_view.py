@@ -66,7 +66,7 @@ def contents(server: Any) -> Content:
 
 
 def operation_label(operation: Operation) -> str:
-    """Format an operation, with its result if it is a completed read or swap."""
+    """Format an operation, with its result if it is a completed get or cas."""
     text = call(operation.name, operation.args)
     if operation.outcome == "ok" and operation.name.startswith(("get", "cas")):
         text += f" → {str(operation.value).strip()}"
@@ -153,6 +153,8 @@ def narrate(event: object) -> str:
             return f"has applied the log up to index {index}"
         case Changed(after={"role": role}):
             return f"is now a {role.value}"
+        case Changed(after={"has_finished": finished}):
+            return "has finished" if finished else "has work to do"
         case Changed():
             return "appends an entry to its log"
     return ""
@@ -167,7 +169,7 @@ def results(traces: dict[str, Trace], caption: str) -> Table:
             call(same[0].name, same[0].args),
             *(str(operation.value) for operation in same),
         ]
-        for same in zip(*histories, strict=True)
+        for same in zip(*histories, strict=False)
     ]
     return table(rows, caption, ["client", "operation", *traces])
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from random import Random
 from typing import Any
 
 from lessons.agreement.transactions.study.checks.invariants import SAFETY_INVARIANTS
@@ -24,6 +25,8 @@ from lessons.sim import (
     script,
 )
 
+TIMEOUT = Coordinator().timeout
+INQUIRY_INTERVAL = Participant(100).inquiry_interval
 #: The commit to bank2 is lost, and the coordinator crashes 12 ms after sending it.
 LOST_COMMIT = (
     "0.01 alice transfer; 0.045 drop coordinator bank2 2; 0.052 crash coordinator"
@@ -132,7 +135,7 @@ def add_servers(
     sim: Simulation,
     design: type[Node],
     banks: tuple[str, ...],
-    inquiry_interval: float = 0.3,
+    inquiry_interval: float = INQUIRY_INTERVAL,
     **options: Any,
 ) -> None:
     """Add a coordinator and banks. ``design`` is the class of one or the other."""
@@ -150,9 +153,9 @@ def add_servers(
 def two_banks(
     steps: str = "",
     design: type[Node] = Coordinator,
-    timeout: float = 0.1,
+    timeout: float = TIMEOUT,
     seed: int | str = 1,
-    inquiry_interval: float = 0.3,
+    inquiry_interval: float = INQUIRY_INTERVAL,
 ) -> Simulation:
     """Build Alice, a coordinator and two banks with 100 each. A message takes 10 ms.
 
@@ -226,4 +229,22 @@ def restarting_coordinator(seed: int) -> Simulation:
         sim.at(0.25 * number).ask("alice", "transfer", [1])
     nemesis = Nemesis(("crash",), every=0.1, duration=0.01)
     sim.apply(nemesis.plan(sim.world.rng_for("faults"), ("coordinator",), 0.0, 3.0))
+    return sim
+
+
+def interrupted_transfers(seed: int) -> Simulation:
+    """Nodes restart or lose messages between the steps of three transfers."""
+    rng = Random(seed)
+    sim = two_banks(seed=seed)
+    for start in (0.01, 0.14, 0.27):
+        sim.at(start).ask("alice", "transfer", [rng.choice((10, 10, 20, 150))])
+        for step in range(1, 8):
+            time = start + 0.01 * step + 0.005
+            node = rng.choice((COORDINATOR, *BANKS))
+            if rng.random() < 0.25:
+                sim.at(time).restart(node)
+            elif rng.random() < 0.2:
+                sim.at(time).isolate(node)
+        sim.at(start + 0.12).heal()
+    sim.at(0.4).replay_messages(10)
     return sim

@@ -8,7 +8,6 @@ from lessons.agreement.transactions import messages
 from lessons.agreement.transactions.server import ReadValue, ValueIs
 from lessons.agreement.transactions.study.checks.invariants import DOUBT
 from lessons.agreement.transactions.study.checks.workload import (
-    BANKS,
     COORDINATOR,
 )
 from lessons.agreement.transactions.study.minimal_scenarios import Outcome, Transfer
@@ -110,6 +109,11 @@ def bank(moment: Moment, name: str) -> Box:
     return Box(f"Bank {name[-1]}", [balance, status, lock], node=name)
 
 
+def bank_names(moment: Moment) -> list[str]:
+    """Return the names of the banks."""
+    return [name for name in moment.nodes if name.startswith("bank")]
+
+
 def balance_of(moment: Moment, name: str) -> int:
     """Return a bank's committed balance."""
     return sum(moment[name].fields.get("values", {}).values())
@@ -117,11 +121,12 @@ def balance_of(moment: Moment, name: str) -> int:
 
 def total(moment: Moment) -> Chip:
     """Draw the sum of the balances. It is red if money has vanished or appeared."""
-    amount = sum(balance_of(moment, name) for name in BANKS)
-    if any(moment[name].fields.get("locks") for name in BANKS):
+    amount = sum(balance_of(moment, name) for name in bank_names(moment))
+    if any(moment[name].fields.get("locks") for name in bank_names(moment)):
         return Chip(f"total {amount}, transfer unfinished", tone="pending")
-    if moment.violation and amount != 200:
-        return Chip(f"total {amount}, should be 200", tone="failed")
+    opening = 100 * len(bank_names(moment))
+    if moment.violation and amount != opening:
+        return Chip(f"total {amount}, should be {opening}", tone="failed")
     return Chip(f"total {amount}")
 
 
@@ -170,13 +175,16 @@ def client(moment: Moment, name: str) -> Box:
 
 
 def draw_banks(moment: Moment) -> Content:
-    """Draw the clients and the coordinator above the two banks and their total."""
+    """Draw the clients and the coordinator above the banks and their total."""
     clients = [client(moment, name) for name in CLIENTS if name in moment.nodes]
     top = [Column(clients, gap=10), coordinator(moment)]
-    banks = [bank(moment, name) for name in BANKS]
+    banks = [bank(moment, name) for name in bank_names(moment)]
 
     def arrange(gap: int) -> Column:
-        bottom = [Row(banks, gap=gap, overflow="keep"), total(moment)]
+        bottom = [
+            Row(banks, gap=gap if len(banks) < 3 else gap // 4, overflow="keep"),
+            total(moment),
+        ]
         rows = [Row(top, gap=gap, overflow="keep"), Column(bottom, gap=18)]
         return Column(rows, gap=62)
 

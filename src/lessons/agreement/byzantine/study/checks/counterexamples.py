@@ -1,5 +1,7 @@
 """For each naive design, a short run in which it violates an invariant."""
 
+from functools import partial
+
 from lessons.agreement.byzantine.bracha import Bracha
 from lessons.agreement.byzantine.study.checks import naive, scenarios
 from lessons.agreement.byzantine.study.checks.invariants import Totality
@@ -8,12 +10,12 @@ from lessons.minimal.byzantine import Replica
 
 SHOWN = (
     Counterexample(
-        "uses majorities of three replicas",
+        "uses majorities as quorums",
         naive.MajorityQuorum,
         Replica,
         "ByzantineAgreement",
-        SimulationCheck(scenarios.equivocation, until=0.2),
-        "The two majorities share only the faulty primary.",
+        SimulationCheck(partial(scenarios.equivocation, n=5), until=0.2),
+        "Two majorities of five replicas share only the faulty primary.",
         "Dwork et al. 1988",
     ),
     Counterexample(

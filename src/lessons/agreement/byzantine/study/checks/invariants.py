@@ -84,7 +84,7 @@ def Totality(sim: Simulation) -> str | None:
 
 
 def Progress(sim: Simulation) -> str | None:
-    """Check that f + 1 = 2 correct replicas have executed each of the payments."""
+    """At least f + 1 = 2 correct replicas execute each of the payments."""
     for operation, request in PAYMENTS.items():
         count = sum(request in node.log for node in sim.state.watching("log"))
         if count < 2:

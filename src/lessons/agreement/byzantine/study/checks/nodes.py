@@ -1,11 +1,13 @@
 """Faulty nodes, test clients, and the fields that invariants and pictures read."""
 
+from collections.abc import Iterator
 from dataclasses import replace
 from typing import ClassVar, Literal
 
 from lessons.agreement.byzantine.bracha import Bracha, Echo, Initial, Ready
 from lessons.agreement.byzantine.ledger import LedgerClient
 from lessons.minimal.byzantine import (
+    Certificate,
     Commit,
     Keys,
     M,
@@ -148,3 +150,46 @@ class RandomLiar(Replica):
                 proposals = (self.corrupt(each) for each in signed.proposals)
                 return replace(signed, proposals=tuple(map(self.keys.sign, proposals)))
         return signed
+
+
+class Forger(Replica):
+    """Backs "pay Carol" for slot 0 with evidence that lacks one requirement each time.
+
+    It has only its own keys, and those of two dishonest clients.
+    """
+
+    def imitations(self, message: M) -> Iterator[M]:
+        """Yield copies that we or the clients sign, and some with false signatures."""
+        for name in (self.name, self.name, "mallory", "trudy"):
+            yield Keys(name).sign(message)
+        for name in self.peers:
+            yield replace(message, signer=name)
+
+    def ask_deceive(self, to: str, invent: bool = False) -> None:
+        """Send one replica all three phases, for Carol's payment or for our own."""
+        own = self.keys.sign(Request(3, f"pay {self.name}"))
+        request = own if invent else PAYMENTS["pay Carol"]
+        for kind in (PrePrepare, Prepare, Commit):
+            for vote in self.imitations(kind(0, 0, request)):
+                self.send(to, vote)
+
+    def offer_new_view(self) -> None:
+        """Offer our view without proof, and then lie to the next primary."""
+        view = self.view
+        reports = [each for each in self.reports.values() if each.view == view]
+        if self.primary(view) != self.name or len(reports) < self.quorum:
+            return
+        proposal = self.keys.sign(PrePrepare(view, 0, PAYMENTS["pay Carol"]))
+        empty = tuple(self.imitations(ViewChange(view, ())))
+        self.publish(proposal)
+        for evidence in (empty[:1] * self.quorum, empty):
+            self.publish(self.keys.sign(NewView(view, evidence, ())))
+        self.publish(proposal)
+        for vote in (Prepare(*proposal.subject), Commit(*proposal.subject)):
+            self.publish(self.keys.sign(vote))
+        unsigned = [Prepare(*proposal.subject, signer=name) for name in self.peers]
+        old = self.prepares[0, 0, PAYMENTS["pay Bob"]].values()
+        unrelated = [vote for vote in old if vote.signer != self.name]
+        for prepares in ((), unsigned, unrelated):
+            certificate = Certificate(proposal, tuple(prepares))
+            self.publish(self.keys.sign(ViewChange(view + 1, (certificate,))))

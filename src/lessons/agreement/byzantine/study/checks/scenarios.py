@@ -17,6 +17,7 @@ from lessons.agreement.byzantine.study.checks.nodes import (
     PAYMENTS,
     Correct,
     Drawn,
+    Forger,
     Payer,
     RandomLiar,
     ScriptedReplica,
@@ -65,20 +66,12 @@ def cluster(
     return sim
 
 
-def normal_case(design: Design = Replica, n: int = 4) -> Simulation:
-    """Alice sends one payment to replicas that are all correct."""
-    sim = cluster(design, n=n, f=(n - 1) // 3, mixin=Correct)
-    sim.add("alice", Payer)
-    sim.at(0.01).ask("alice", "submit", ["pay Bob"])
-    return sim
-
-
 def equivocation(design: Design = Replica, n: int = 3) -> Simulation:
-    """The primary proposes "pay Carol" to r2, and "pay Bob" to the other backups."""
+    """The primary proposes "pay Carol" to r2 and r4, and "pay Bob" to the others."""
     sim = cluster(design, n=n, faulty={"r0": ScriptedReplica})
     sim.set_invariants((ByzantineAgreement,))
     for number, name in enumerate(names(n)[1:]):
-        payment = "pay Carol" if name == "r2" else "pay Bob"
+        payment = "pay Carol" if name in ("r2", "r4") else "pay Bob"
         sim.at(0.01 + 0.03 * number).ask("r0", "support", [name, payment])
     return sim
 
@@ -153,7 +146,6 @@ def slow_network(seed: int, design: Design = Replica) -> Simulation:
         faulty={"r0": design, "r0'": design},
         seed=seed,
         network=Link(Exponential(0.08), reorder=0.0),
-        mixin=Correct,
     )
     return with_payments(sim, Random(seed))
 
@@ -167,7 +159,6 @@ def random_lies(seed: int, design: Design = Replica) -> Simulation:
         faulty={rng.choice(names(2)): RandomLiar},
         seed=seed,
         network=Link(Exponential(rng.choice((0.02, 0.08))), reorder=0.0),
-        mixin=Correct,
     )
     return with_payments(sim, rng)
 
@@ -196,14 +187,39 @@ def busy_ledger(seed: int, twin: bool = False) -> Simulation:
     return sim
 
 
+def rival_certificates(design: Design) -> Simulation:
+    """r3 brings its lone certificate to a second view change."""
+    sim = lone_certificate(design)
+    sim.at(0.4).crash("r1")
+    sim.at(0.4).heal()
+    sim.at(0.4).ask("alice", "submit", ["pay Bob"])
+    return sim
+
+
+def late_prepares(design: Design) -> Simulation:
+    """The Prepares for "pay Bob" arrive just after the replicas have reported."""
+    sim = cluster(design)
+    sim.add("alice", Payer)
+    sim.at(0.01).ask("alice", "submit", ["pay Bob", ["r0"]])
+    sim.at(0.01).ask("alice", "submit", ["pay Carol", names(4)[1:]])
+    for sender, receiver in permutations(names(4), 2):
+        sim.at(0.035).delay(sender, receiver, 1, 0.185)
+    for sender in ("r1", "r2"):
+        sim.at(0.227).drop(sender, "r3", 3)  # Any Commit for the old view.
+    return sim
+
+
 def changing_network(seed: int, design: Design = Replica) -> Simulation:
     """Random links fail during one payment, and one replica fails during the next.
 
     Either it is isolated, or it becomes the primary and hides what has been prepared.
+    The first two seeds run races that random faults rarely produce.
     """
+    if seed in range(2):
+        return (rival_certificates, late_prepares)[seed](design)
     rng = Random(seed)
     faulty = rng.choice(({}, {"r1": IgnoresCertificates}))
-    sim = cluster(design, faulty=faulty, seed=seed, mixin=Correct)
+    sim = cluster(design, faulty=faulty, seed=seed)
     sim.add("alice", Payer)
     unlucky = rng.choice(names(4))
     end = rng.randrange(2)  # It has trouble either with sending or with receiving.
@@ -215,6 +231,33 @@ def changing_network(seed: int, design: Design = Replica) -> Simulation:
     if not faulty:
         sim.at(0.1).isolate(rng.choice((unlucky, rng.choice(names(4)))))
     sim.at(0.11).ask("alice", "submit", ["pay Carol", names(4)[1:]])
+    return sim
+
+
+def forgeries(seed: int) -> Simulation:
+    """One replica forges votes, and also reports if it becomes the second primary."""
+    rng = Random(seed)
+    forger = rng.choice(("r0", "r1", "r1"))
+    network = Link(Uniform(0.005, 0.01), reorder=0.0)
+    sim = cluster(faulty={forger: Forger}, seed=seed, network=network)
+    sim.add("alice", Payer)
+    correct = [name for name in names(4) if name != forger]
+    victim = rng.choice(correct)
+    if rng.random() < 0.3:
+        for name in correct:
+            sim.at(0.001).ask(forger, "deceive", [name, True])
+    else:
+        sim.at(0.001).ask(forger, "deceive", [victim])
+    sim.at(0.02).ask("alice", "submit", ["pay Bob"])
+    if forger == "r1":  # The victim hears no Commits.
+        for name in correct:
+            if name != victim:
+                sim.at(0.04).cut(name, victim)
+        sim.at(0.1).heal()
+    else:
+        sim.at(0.1).crash(forger)
+    # The first correct replica never times out for this request, so it has to join in.
+    sim.at(0.11).ask("alice", "submit", ["pay Carol", [forger, *correct[1:]]])
     return sim
 
 
@@ -231,5 +274,7 @@ SWEEPS = {
         aimed=True,
     ),
     "lies": Sweep(random_lies, until=120.0, final_checks=Progress),
+    "forgeries": Sweep(forgeries, until=120.0, final_checks=Progress),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
 }
+LISTING_SWEEPS = {"forgeries": 25, "minimal": 30, "lies": 40, "partitions": 30}

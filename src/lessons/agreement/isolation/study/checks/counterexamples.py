@@ -30,7 +30,30 @@ def slow_commit_timestamp(design: Design) -> Simulation:
     return sim
 
 
-COUNTEREXAMPLES = (
+def two_slow_decisions(design: Design) -> Simulation:
+    """Carol's scan meets two prepared writes at s1."""
+    sim = scripted(
+        "alice write 3 5; bob write 1 90; bob write 2 110; alice commit; bob commit; "
+        "carol scan 1 3; carol commit",
+        design,
+    )
+    sim.at(0.345).delay("alice", "s1", 2, 0.25)
+    sim.at(0.445).delay("bob", "s1", 2, 0.3)
+    return sim
+
+
+def validation_before_decision(design: Design) -> Simulation:
+    """Alice validates her read while Bob's write of that key is only prepared."""
+    sim = scripted(
+        "alice read 1; bob write 1 0; bob commit; carol begin; alice write 2 0; "
+        "alice commit; carol scan 1 2; carol commit",
+        design,
+    )
+    sim.at(0.245).delay("bob", "s1", 2, 0.33)
+    return sim
+
+
+SHOWN = (
     Counterexample(
         "reads past a prepared write",
         naive.NoWaiting,
@@ -87,4 +110,24 @@ COUNTEREXAMPLES = (
         "Rosenkrantz et al. 1978",
     ),
 )
-SHOWN = COUNTEREXAMPLES
+COUNTEREXAMPLES = (
+    *SHOWN,
+    Counterexample(
+        "reads past two prepared writes",
+        naive.NoWaiting,
+        Shard,
+        "Serializable",
+        SimulationCheck(two_slow_decisions, 1.0, Progress),
+        "Carol sees half of Bob's transfer, unless she waits for both decisions.",
+        "Peng and Dabek 2010, section 2.2",
+    ),
+    Counterexample(
+        "does not validate reads against prepared writes",
+        naive.SnapshotIsolation,
+        Shard,
+        "Serializable",
+        SimulationCheck(validation_before_decision, 1.0, Progress),
+        "Alice misses Bob's write, but Carol sees his write without hers.",
+        "Fekete et al. 2004",
+    ),
+)

@@ -59,7 +59,7 @@ def Serializable(state: State) -> str | None:
 
 
 def Progress(sim: Simulation) -> str | None:
-    """Check that every transaction has ended, and that at least one has committed."""
+    """Every transaction ends, and at least one commits."""
     for client in sim.state.watching("committed"):
         if client.status.startswith("began"):
             return f"{client.name.title()} is still waiting"

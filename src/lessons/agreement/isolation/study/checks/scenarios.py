@@ -9,10 +9,11 @@ from lessons.agreement.isolation.study.checks.invariants import (
 from lessons.agreement.isolation.study.checks.workload import (
     CLIENTS,
     INITIAL,
+    RandomCustomer,
     RandomTeller,
     Teller,
 )
-from lessons.check import variant, with_mixin
+from lessons.check import Sweep, invariant, variant, with_mixin
 from lessons.minimal.isolation import (
     LockingShard,
     LockingTransaction,
@@ -22,7 +23,7 @@ from lessons.minimal.isolation import (
     Transaction,
     shard_of,
 )
-from lessons.sim import Constant, Link, Simulation, Uniform, script
+from lessons.sim import Constant, Link, LogNormal, Simulation, Uniform, script
 
 Design = type[Shard] | type[LockingShard]
 
@@ -99,6 +100,38 @@ def is_correct(seed: int, design: Design = Shard) -> bool:
     """Return whether a random run keeps all three guarantees."""
     sim = busy_bank(seed, design)
     sim.run(until=5.0)
-    if sim.violation or Progress(sim):
-        return False
-    return find_order(by_timestamp(sim.state), INITIAL, stored_rows(sim)) is not None
+    return not (sim.violation or Progress(sim) or Serializable(sim))
+
+
+def random_steps(seed: int, design: Design = Shard) -> Simulation:
+    """Three clients read and write at random, and a few messages are very slow."""
+    sim = Simulation(seed, network=Link(LogNormal(0.01, 1.2)))
+    add_servers(sim, design)
+    sim.add(CLIENTS, RandomCustomer, protocol=transaction_for(design))
+    return sim
+
+
+@invariant("Some serial order gives the same reads, and leaves the same final rows.")
+def Serializable(sim: Simulation) -> str | None:
+    """Let the last decisions reach the shards, and then search the serial orders."""
+    sim.run()
+    rows = dict(sorted(stored_rows(sim).items()))
+    if find_order(by_timestamp(sim.state), INITIAL, rows) is None:
+        return f"no serial order gives the committed reads and the final rows {rows}"
+    return None
+
+
+def LoneTransactionCommits(sim: Simulation) -> str | None:
+    """A transaction that runs after all the others have ended commits."""
+    before = sim.state["alice"].committed
+    sim.faults.ask("alice", "reset")
+    sim.run()
+    return "Alice's does not" if sim.state["alice"].committed == before else None
+
+
+CHECKS = (Serializable, Progress, LoneTransactionCommits)
+SWEEPS = {
+    "minimal": Sweep(random_steps, None, CHECKS),
+    "minimal_locks": Sweep(random_steps, None, CHECKS, {"design": LockingShard}),
+}
+LISTING_SWEEPS = {"minimal": 150, "minimal_locks": 150}

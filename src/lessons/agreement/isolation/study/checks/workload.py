@@ -125,3 +125,27 @@ class RandomTeller(Teller):
             await self.read(*sorted(self.rng.choices(range(1, 5), k=2)))
             await self.write(self.rng.choice([3, 4]), self.rng.randrange(1000))
             await self.commit()
+
+
+class RandomCustomer(RandomTeller):
+    """Mixes reads and writes freely, including blind writes and reads of its own."""
+
+    async def random_transaction(self) -> None:
+        """Take up to three steps on the keys 1 to 3."""
+        for _ in range(self.rng.randint(1, 3)):
+            keys = self.rng.choices(range(1, 4), k=2)
+            if self.rng.random() < 0.5:
+                await self.read(*sorted(keys))
+            else:
+                await self.write(keys[0], self.rng.randrange(1000))
+        await self.commit()
+
+    async def ask_reset(self) -> None:
+        """Read all three keys, and then overwrite them."""
+        try:
+            await self.read(1, 3)
+            for key in (1, 2, 3):
+                await self.write(key, 0)
+            await self.commit()
+        except Aborted:
+            self.forget_aborted()

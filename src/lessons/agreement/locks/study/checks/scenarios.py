@@ -165,7 +165,11 @@ SWEEPS = {
         trial, TRIAL, all_served, operations=("clients",), name="clients", aimed=True
     ),
     "minimal": Sweep(
-        minimal_scenarios.busy_lock, until=4.0, aimed=True, work=Succeeds("write")
+        minimal_scenarios.busy_lock,
+        until=minimal_scenarios.BUSY_PERIOD + 3,
+        final_checks=minimal_scenarios.LockIsHandedOver,
+        aimed=True,
+        work=Succeeds("write"),
     ),
     "contention": Sweep(
         contention,
@@ -185,3 +189,4 @@ SWEEPS = {
         work=Changes("report"),
     ),
 }
+LISTING_SWEEPS = {"minimal": 80}

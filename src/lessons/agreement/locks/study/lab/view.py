@@ -9,13 +9,14 @@ from lessons.agreement.locks.study.lab.model import (
     Outcome,
     Timing,
 )
+from lessons.agreement.locks.study.minimal_scenarios import TTL
 from lessons.lab import Axis, Stage, arrow, ask, handle
 from lessons.viz.draw import Sketch
 from lessons.viz.draw.geometry import Rect, clamp
 
 #: The title and the vertical position of each lane.
 LANES = {
-    "lock": ("Lock server (TTL 1 s)", 48),
+    "lock": (f"Lock server (TTL {TTL:g} s)", 48),
     "alice": ("Alice", 134),
     "storage": ("Counter", 256),
     "bob": ("Bob", 378),

@@ -52,7 +52,7 @@ def NoDoubleBooking(state: State) -> str | None:
 
 
 def Termination(sim: Simulation) -> str | None:
-    """Check that every running node has decided by the end of the run."""
+    """While a majority is running, every running node eventually decides."""
     for node in sim.state.watching("decision"):
         if node.decision is None:
             return f"{node.name} has not decided"

@@ -1,6 +1,7 @@
 """Scripted runs and randomised sweeps."""
 
 from random import Random
+from typing import Any
 
 from lessons.agreement.paxos import BenOr, MultiPaxosServer
 from lessons.agreement.paxos.study.checks.invariants import (
@@ -22,11 +23,12 @@ from lessons.agreement.paxos.study.checks.workload import (
 )
 from lessons.check import Sweep, with_mixin
 from lessons.minimal.paxos import Acceptor, Proposer
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
+from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
 
 ACCEPTORS = ("a1", "a2", "a3")
 PROPOSERS = ("p1", "p2")
 SERVERS = ("s1", "s2", "s3")
+TIMEOUT = Proposer(ACCEPTORS, PROPOSERS).timeout
 INVARIANTS = (ConsensusAgreement, ConsensusValidity)
 
 #: A version of one of the two roles. The other role keeps its correct version.
@@ -40,14 +42,15 @@ def add_nodes(
     proposers: tuple[str, ...],
     learners: tuple[str, ...],
     watcher: type[Acceptor] = DrawnAcceptor,
-    **timing: float,
+    acceptors: tuple[str, ...] = ACCEPTORS,
+    **timing: Any,
 ) -> None:
     """Add acceptors and proposers, with the mixins ``watcher`` and ``driver``."""
     acceptor = design if issubclass(design, Acceptor) else Acceptor
     proposer = design if issubclass(design, Proposer) else Proposer
-    sim.add(ACCEPTORS, with_mixin(acceptor, watcher), learners=learners)
+    sim.add(acceptors, with_mixin(acceptor, watcher), learners=learners)
     driven = with_mixin(proposer, driver)
-    sim.add(proposers, driven, acceptors=ACCEPTORS, proposers=proposers, **timing)
+    sim.add(proposers, driven, acceptors=acceptors, proposers=proposers, **timing)
 
 
 def cluster(
@@ -55,7 +58,7 @@ def cluster(
     seed: int | str = 1,
     *,
     latency: float = 0.01,
-    timeout: float = 0.1,
+    timeout: float = TIMEOUT,
     backoff: float = 0.0,
     watcher: type[Acceptor] = DrawnAcceptor,
 ) -> Simulation:
@@ -66,7 +69,7 @@ def cluster(
         disk=DiskModel(keep=0.0),
         invariants=INVARIANTS,
     )
-    timing = {"timeout": timeout, "backoff": backoff}
+    timing: dict[str, Any] = {"timeout": timeout, "backoff": backoff}
     add_nodes(sim, design, WatchedProposer, PROPOSERS, PROPOSERS, watcher, **timing)
     return sim
 
@@ -135,6 +138,67 @@ def contention(seed: int, design: Design = Proposer) -> Simulation:
     return sim
 
 
+#: Races that random faults rarely produce.
+RACES = (
+    # Promises for ballot 1 reach p1 in ballot 3, after Bob has been chosen.
+    "0.01 p1 propose; 0.025 delay a1 p1 1 0.085; 0.025 delay a2 p1 1 0.085;"
+    "0.03 p2 propose; 0.065 drop a1 p1 2; 0.065 drop a2 p1 2",
+    # a3 misses ballot 2's Prepare, votes in it, and then receives ballot 1's Accept.
+    "0.01 p1 propose; 0.035 drop p1 a1 2; 0.035 drop p1 a2 2; 0.035 delay p1 a3 2 0.05;"
+    "0.04 p2 propose; 0.045 drop p2 a3 1; 0.065 drop p2 a1 2; 0.075 isolate a2",
+    # Ballot 3 hears of one vote for Alice, and of a later one that chose Bob.
+    "0.01 p1 propose; 0.035 drop p1 a2 2; 0.035 drop p1 a3 2; 0.045 cut p2 a1;"
+    "0.05 p2 propose; 0.085 isolate a3",
+    # Alice has one vote in ballot 1 and another in 3, but Bob is chosen in 4.
+    "0.01 p1 propose; 0.035 cut p1 a2; 0.035 drop p1 a3 2; 0.05 p2 propose;"
+    "0.055 drop p2 a1 1; 0.075 drop p2 a1 2; 0.075 cut p2 a3; 0.075 cut a3 p2;"
+    "0.135 drop p1 a1 4; 0.2 heal",
+)
+
+
+def changing_quorums(seed: int) -> Simulation:
+    """Each phase of each ballot reaches other acceptors. A minority then stays down.
+
+    The first seeds run ``RACES`` instead.
+    """
+    if seed in range(len(RACES)):
+        sim = cluster()
+        sim.apply(script(RACES[seed]))
+        return sim
+    rng = Random(seed)
+    acceptors = (*ACCEPTORS, "a4")[: rng.choice((3, 3, 3, 4))]
+    sim = Simulation(
+        seed,
+        network=Link(Constant(0.005), duplicate=0.1),
+        disk=DiskModel(keep=0.0),
+        invariants=INVARIANTS,
+    )
+    add_nodes(sim, Proposer, WatchedProposer, PROPOSERS, PROPOSERS, acceptors=acceptors)
+    if rng.random() < 0.2:  # Each proposer reaches about half of the acceptors.
+        sim.at(0.0).partition(["p1", "a1", "a2"])
+        for proposer in PROPOSERS:
+            sim.at(0.001).ask(proposer, "propose")
+    for number in range(1, 8):
+        start = 0.01 + 0.03 * number
+        proposer = rng.choice(PROPOSERS)
+        if rng.random() < 0.5:
+            sim.at(start - 0.002).restart(rng.choice((proposer, *acceptors)))
+        sim.at(start).ask(proposer, "propose")
+        for time, size in ((start - 0.001, 2), (start + 0.007, rng.choice((1, 1, 2)))):
+            sim.at(time).heal()
+            for acceptor in rng.sample(acceptors, len(acceptors) - size):
+                sim.at(time).cut(proposer, acceptor)
+        if rng.random() < 0.3:
+            sim.at(start + 0.022).heal()
+            sim.at(start + 0.022).replay_messages(6)
+    sim.at(0.25).heal()
+    sim.at(0.25).crash(rng.choice(acceptors))
+    for proposer in PROPOSERS:
+        sim.at(0.25).restart(proposer)
+        sim.at(0.26).ask(proposer, "propose")
+    return sim
+
+
 def log_cluster(design: type[MultiPaxosServer] = MultiPaxosServer) -> Simulation:
     """Build three Multi-Paxos servers, led by s1 until another is told to campaign."""
     sim = Simulation(1, network=Link(Constant(0.01)), invariants=(TotalOrder,))
@@ -185,6 +249,8 @@ def coin_flips(seed: int) -> Simulation:
 
 SWEEPS = {
     "minimal": Sweep(contention, until=20.0, final_checks=Termination, aimed=True),
+    "minimal_quorums": Sweep(changing_quorums, until=5.0, final_checks=Termination),
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
+LISTING_SWEEPS = {"minimal_quorums": 150, "minimal": 40}

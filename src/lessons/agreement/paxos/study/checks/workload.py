@@ -85,6 +85,7 @@ class WatchedProposer(Proposer):
         if value not in self.inputs:
             self.inputs += (value,)
             self.disk.put("inputs", self.inputs)
+            self.disk.sync()
         return await super().propose(value)
 
     async def ask_propose(self) -> None:

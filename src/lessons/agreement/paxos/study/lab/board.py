@@ -18,6 +18,7 @@ from lessons.lab import (
     ask,
 )
 from lessons.minimal.paxos import Accepted, Acceptor, Prepare, Proposer, Reject
+from lessons.viz.alt_text import counted
 
 LINK_CAPACITY = 4  # A link that has more messages loses its oldest.
 STEP = 0.02  # Seconds; long enough for a Reject to arrive.
@@ -78,7 +79,10 @@ class PaxosBoard(SteppedBoard):
             )
         else:
             self.ballots.add(state.ballot)
-            self.tell(f"{proposer} starts ballot {state.ballot}, and needs 2 promises.")
+            needed = counted(
+                cast(Proposer, self.sim.node(proposer)).majority, "promise"
+            )
+            self.tell(f"{proposer} starts ballot {state.ballot}, and needs {needed}.")
 
     def ask_restart(self, acceptor: Literal["a1", "a2", "a3"]) -> None:
         """Crash an acceptor and restart it."""

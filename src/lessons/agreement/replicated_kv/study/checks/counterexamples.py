@@ -194,7 +194,7 @@ STORE_COUNTEREXAMPLES = (
         KVServer,
         "Linearizable",
         store_check(lost_cas_response, 0.52),
-        "Alice claims a free name with compare-and-swap, but the response is lost. "
+        "Alice claims a free name with compare-and-set, but the response is lost. "
         "Her retry is evaluated against the current state, so she is told that it "
         "failed.",
         "thesis, section 6.3; Lee and others 2015",
@@ -283,7 +283,7 @@ SHOWN = (
         minimal.KVServer,
         "Linearizable",
         SimulationCheck(_claim, 0.55, minimal_invariants.Linearizable),
-        "Alice's compare-and-swap succeeds, but her retry is told that it failed.",
+        "Alice's compare-and-set succeeds, but her retry is told that it failed.",
         "Ongaro 2014, section 6.3",
     ),
     Counterexample(

@@ -220,3 +220,4 @@ SWEEPS = {
     "minimal": minimal_scenarios.MINIMAL_SWEEP,
     "hot_key": Sweep(hot_key, FAULT_PERIOD, (AllOperationsComplete, Linearizable)),
 }
+LISTING_SWEEPS = {"minimal": 70}

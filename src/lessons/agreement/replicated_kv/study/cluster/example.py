@@ -1,4 +1,4 @@
-"""Write a key, and change it with compare-and-swap."""
+"""Write a key, and change it with compare-and-set."""
 
 from lessons.agreement.replicated_kv import KVClient
 from lessons.net import connect

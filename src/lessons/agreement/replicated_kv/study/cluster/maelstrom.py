@@ -69,7 +69,7 @@ class Front(MaelstromHandlers, KVClient):
         return {}
 
     async def answer_cas(self, fields: Fields) -> dict[str, Any]:
-        """Compare and swap. On failure, the same transaction reads the actual value."""
+        """Compare-and-set. On failure, the same transaction reads the actual value."""
         key, old, new = (text_of(field(fields, name)) for name in ("key", "from", "to"))
         swap = Txn((Compare(key, "value", "=", old),), (Put(key, new),), (Get(key),))
         response = await self.translate_errors(self.transact(swap))

@@ -174,9 +174,8 @@ SAFETY_INVARIANTS = (
 # At the end of a run
 
 
-@invariant("After the faults end, no transaction stays in doubt and no lock remains.")
 def Termination(sim: Simulation) -> str | None:
-    """Check a run that has had enough time to recover."""
+    """After the faults end, every transaction is decided and every lock is freed."""
     doubts = [
         f"transaction {tx} is still {status} at {display_name(name)}"
         for name, tx, status in known(sim.state)
@@ -202,12 +201,11 @@ def ExactlyOnce(sim: Simulation) -> str | None:
     )
 
 
-@invariant(
-    "If every participant can vote yes and nothing fails, the transaction commits.",
-    cite="Bernstein et al. 1987, section 7.3",
-)
 def NonTriviality(sim: Simulation) -> str | None:
-    """After the faults, submit small transfers until one commits at both banks."""
+    """If every participant can vote yes and nothing fails, the transaction commits.
+
+    See Bernstein et al. 1987, section 7.3.
+    """
     banks = [sim.state["bank1"], sim.state["bank2"]]
     earlier = set(banks[0].states)
     # A single abort proves nothing: a message may be lost, or an account empty.

@@ -32,6 +32,7 @@ from lessons.agreement.transactions.study.checks.workload import (
 )
 from lessons.agreement.transactions.study.minimal_scenarios import (
     busy_banks,
+    interrupted_transfers,
     restarting_coordinator,
 )
 from lessons.check import Sweep
@@ -258,4 +259,6 @@ SWEEPS = {
     "minimal_unstable": Sweep(
         restarting_coordinator, 8.0, (Termination, NonTriviality), aimed=True
     ),
+    "minimal_steps": Sweep(interrupted_transfers, 1.5, (Termination, NonTriviality)),
 }
+LISTING_SWEEPS = {"minimal_steps": 80, "minimal": 20, "minimal_unstable": 5}

@@ -1,6 +1,7 @@
 """One transfer under the reader's faults, and a sentence about how it ends.
 
-Times are in milliseconds. The timeouts are short, so that recovery fits in the picture.
+Times are in milliseconds. The listing's timeouts are scaled down, so that recovery fits
+in the picture.
 """
 
 from collections import Counter
@@ -8,7 +9,11 @@ from collections.abc import Collection, Mapping
 from typing import NamedTuple
 
 from lessons.agreement.transactions.study.checks.workload import BANKS, COORDINATOR
-from lessons.agreement.transactions.study.minimal_scenarios import two_banks
+from lessons.agreement.transactions.study.minimal_scenarios import (
+    INQUIRY_INTERVAL,
+    TIMEOUT,
+    two_banks,
+)
 from lessons.agreement.transactions.study.view import label
 from lessons.lab import invariants_of
 from lessons.minimal.transactions import ABORTED, COMMITTED, PREPARED
@@ -58,7 +63,10 @@ class TransferRun:
     ) -> None:
         self.outages = dict(outages)
         sim = two_banks(
-            "0 alice transfer", design, timeout=0.052, inquiry_interval=0.072
+            "0 alice transfer",
+            design,
+            timeout=0.52 * TIMEOUT,
+            inquiry_interval=0.24 * INQUIRY_INTERVAL,
         )
         sim.continue_after_violations()
         for node, outage in outages.items():
