@@ -4,7 +4,7 @@ import { html, same, setAttribute, setText } from "./dom.js";
 
 const CAVEAT = "The explanations describe the book’s code, not your edit.";
 const unchanged = (extent) =>
-  `Your edit made no difference to this run ${extent}: it may need other actions, or the lab may override it.`;
+  `Your edit made no difference to the lab’s run ${extent}: it may need other actions, or the lab may override it.`;
 
 export class DesignSelector {
   constructor(lab) {
