@@ -69,5 +69,5 @@ def test_committing_on_any_vote_is_shown_in_a_short_run():
         view = import_module("lessons.agreement.transactions.study.view").VIEW
         report = check_edit("transactions", **view)
     assert (report.outcome, report.name) == ("violated", "Atomic")
-    assert int(re.search(r"(\d+) events", repr(report.failing_run))[1]) < 60
+    assert int(re.search(r"(\d+) events", report.failing_run.text())[1]) < 60
     assert "Bank 2" in report.failing_run.html() and "cannot draw" not in report.html()
