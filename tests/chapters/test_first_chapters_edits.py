@@ -38,6 +38,7 @@ MISTAKES = {
     ],
     "foundations/failure_detection": [
         ("SwimNode.probe", "any(acks)", "any([])", "ProbesSucceed"),
+        ("SwimNode.apply", "self.spread(update.name)", "pass", "GossipSpreads"),
         ("SwimNode.piggyback", "*names, recipient,", "*names,", "ViewsConverge"),
     ],
     "foundations/merkle_trees": [
@@ -49,6 +50,7 @@ MISTAKES = {
     "partitioning/hash_ring": [
         ("stable_hash", "text.encode()", "b'%d' % hash(text)", "deterministic"),
         ("Ring.add_node", "vnodes * weight", "vnodes", "balanced"),
+        ("modulo_owner", "len(nodes)", "1", "balanced"),
         ("Ring.add_node", "= 160", "= 1", "balanced"),
         ("Ring.add_node", "#{number}", "#{number}#{weight}", "monotone"),
         ("Ring.remove_node", "token.node != node", "True", "history_independent"),
@@ -72,6 +74,7 @@ def test_a_mistake_is_noticed(chapter, definition, old, new, check):
 @pytest.mark.parametrize(
     ("chapter", "definition", "old", "new"),
     [
+        ("foundations/system_models", "Account", "(0, {})", "(50, {})"),
         ("foundations/clocks", "Branch", "= 100", "= 50"),
         ("foundations/merkle_trees", "sha256", "hashlib.sha256", "hashlib.blake2s"),
         ("partitioning/hash_ring", "stable_hash", "digest[:8]", "digest[:4]"),

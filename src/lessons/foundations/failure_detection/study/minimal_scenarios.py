@@ -23,7 +23,7 @@ from lessons.foundations.failure_detection.study.checks.invariants import (
 )
 from lessons.minimal.failure_detection import Ping, SwimNode, Update
 from lessons.sim import Simulation
-from lessons.trace import Changed
+from lessons.trace import Changed, Sent
 
 ALL_HEALTHY = (*INVARIANTS, accurate(*names(4)))
 
@@ -180,6 +180,16 @@ def two_outages(seed: int) -> Simulation:
         sim.at(time).crash("n4")
         sim.at(time + rng.uniform(1, 10)).restart("n4")
     return sim
+
+
+def GossipSpreads(sim: Simulation) -> str | None:
+    """Members tell each other about a member that they have declared dead."""
+    tables = [change.after.get("members", ()) for change in sim.trace.only(Changed)]
+    dead = {each.name for table in tables for each in table if each.gone}
+    for sent in sim.trace.only(Sent):
+        updates = getattr(sent.message, "updates", ())
+        dead -= {update.name for update in updates} - {sent.node, sent.to}
+    return f"no message between the others mentions {min(dead)}" if dead else None
 
 
 def faults_then_crash(seed: int) -> Simulation:

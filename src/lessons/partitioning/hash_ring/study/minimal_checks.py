@@ -9,7 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from lessons.check import input_sweep, invariant
-from lessons.minimal.hash_ring import Ring, stable_hash, transfers
+from lessons.minimal.hash_ring import Ring, modulo_owner, stable_hash, transfers
 from lessons.partitioning.hash_ring.hashing import Key, bytes_of
 from lessons.partitioning.hash_ring.placement import Member, Placement
 from lessons.partitioning.hash_ring.study.checks import invariants
@@ -101,6 +101,10 @@ def balanced(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
     placement = build([*random_members(rng), Member("large", 6)])
     if found := invariants.balanced(placement, KEYS, max_load=2):
         yield f"with {weights(placement)}, {found}"
+    nodes = list(placement.members)
+    owners = [modulo_owner(key, nodes) for key in KEYS]
+    if (most := max(map(owners.count, nodes))) > 2 * len(KEYS) / len(nodes):
+        yield f"modulo_owner gives {most} of {len(KEYS)} keys to one of {nodes}"
 
 
 @invariant("The replicas of a key are on different nodes.")

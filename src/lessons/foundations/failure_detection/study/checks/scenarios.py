@@ -82,7 +82,11 @@ SWEEPS = {
     "survivor": Sweep(
         minimal_scenarios.lone_survivor, 40.0, Complete, work=Delivers("Ack")
     ),
-    "restarts": Sweep(minimal_scenarios.two_outages, 35.0, ViewsConverge),
+    "restarts": Sweep(
+        minimal_scenarios.two_outages,
+        35.0,
+        (ViewsConverge, minimal_scenarios.GossipSpreads),
+    ),
     "inputs": INPUT_SWEEP,
 }
 LISTING_SWEEPS = {"mild": 50, "survivor": 50, "restarts": 15, "minimal": 30}

@@ -45,7 +45,7 @@ class ManualRun:
         self.sim.add("counter", design)
         for name in CLIENTS:
             self.sim.add(name, partial(CounterClient, additions=0))
-        self.sim.run(until=0)
+        self.sim.run(until=1e-6)  # Start the nodes.
         self.violated: set[str] = set()
         self.retransmissions = 0
         self.losses = 0

@@ -4,9 +4,11 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
+from functools import cache
+from typing import cast
 
 from lessons.check import invariant
-from lessons.minimal.system_models import Packet, Update
+from lessons.minimal.system_models import Account, Packet, Update
 from lessons.sim import Simulation, State
 from lessons.sim.event_loop import ACTION, MESSAGE, SENDER
 from lessons.sim.world import World
@@ -17,12 +19,21 @@ def display_name(node: str) -> str:
     return node.replace("shop", "shop ").title()
 
 
+@cache
+def opening_balance() -> int:
+    """Return the balance of a new account."""
+    sim = Simulation(0)
+    sim.add("server", Account)
+    sim.run(until=0)
+    return cast(Account, sim.node("server")).balance
+
+
 @invariant("No request is executed twice.")
 def AtMostOnce(state: State) -> str | None:
     """Check that the balance does not exceed the sum of the deposits requested."""
     requested = sum(client.requested for client in state.watching("requested"))
     for server in state.watching("balance"):
-        if server.balance > requested:
+        if server.balance > opening_balance() + requested:
             return f"the balance is £{server.balance} after deposits of £{requested}"
     return None
 
@@ -46,7 +57,7 @@ def ExactlyOnce(sim: Simulation) -> Iterator[str]:
             yield f"a deposit by {operation.client} was never answered"
     requested = sum(client.requested for client in sim.state.watching("requested"))
     balance = sim.state["server"].balance
-    if balance != requested:
+    if balance != opening_balance() + requested:
         yield f"the balance is £{balance} after deposits of £{requested}"
 
 
