@@ -104,4 +104,9 @@ def test_the_checks_with_a_broken_link_notice_when_work_stops(chapter: str) -> N
 
 
 def test_every_chapter_with_a_sweep_declares_the_suite() -> None:
-    assert set(SUITES) == set(chapters_declaring("checks.scenarios", "SWEEPS"))
+    assert set(SUITES) == {
+        chapter
+        for chapter in chapters_declaring("checks.scenarios", "SWEEPS")
+        for sweep in declaration(chapter, "checks.scenarios", "SWEEPS").values()
+        if sweep.build is not Simulation  # An input sweep has no nodes to strike.
+    }

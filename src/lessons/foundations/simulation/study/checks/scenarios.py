@@ -116,7 +116,8 @@ def minimal_trial(seed: int) -> Simulation:
         invariants=(NoLostUpdates, AtMostOnce),
     )
     sim.add("counter", minimal.Counter)
-    sim.add(["alice", "bob"], minimal.CounterClient, additions=20)
+    additions = 3 if seed in range(40) else 20  # Look for a short failing run first.
+    sim.add(["alice", "bob"], minimal.CounterClient, additions=additions)
     sim.inject_random_faults(NEMESIS, until=1.0)
     return sim
 
@@ -135,4 +136,4 @@ SWEEPS = {
     ),
     "minimal_inputs": input_sweep(*random_inputs.CHECKS),
 }
-LISTING_SWEEPS = {"minimal": 150, "minimal_inputs": 200}
+LISTING_SWEEPS = {"minimal": 200, "minimal_inputs": 200}
