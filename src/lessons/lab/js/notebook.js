@@ -43,7 +43,7 @@ export function render({ model, el }) {
   };
   const host = {
     startsByItself: true,
-    minScale: { wide: 0.7 }, // a small laptop's pane would otherwise hide a quarter of the picture
+    minScale: { wide: 2 / 3 }, // a small laptop's pane would otherwise hide a quarter of the picture
     start: async (report) => report("Waiting for the kernel. If it is idle, run this cell again."),
     whenBusy: ["Python is busy. To stop it, use Interrupt Kernel.", "Stop waiting", abandon],
     restoreCode: () => request({ restore: true }).then(() => lab.send({ do: "release" })),
