@@ -8,10 +8,11 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from curriculum_data import read_curriculum
+from curriculum_data import ELECTIVES, read_curriculum
 
 from lessons.chapters import (
     ASSEMBLY,
+    case_studies,
     chapters,
     declaration,
     listing_module,
@@ -24,12 +25,15 @@ from lessons.classroom import EditReport
 from lessons.classroom.editing import versions
 from lessons.classroom.sections import selected_text
 from lessons.lab.source import functions_called
+from lessons.page.dependencies import names_in
 from tests.edits import edited, sources, suggestions
 from tests.effort import long_only
+from tests.source import ROOT
+from tools.notebooks.files import read, source_of, tags_of
 
 CHAPTERS = [name for name in chapters() if listing_module(name) != ASSEMBLY]
 STAGES = {each.slug: each.stage for part in read_curriculum() for each in part.chapters}
-CORE = [name for name in CHAPTERS if STAGES[name.partition("/")[2]]]
+CORE = [name for name in CHAPTERS if STAGES[name.partition("/")[2]] != ELECTIVES]
 
 
 def run_the_cell(chapter: str) -> EditReport:
@@ -95,3 +99,18 @@ def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -
 def test_the_listing_passes_300_seeds(chapter: str) -> None:
     for name, scenario in listing_sweeps(chapter).items():
         assert list(map(str, sweep(scenario, range(300)).failures)) == [], name
+
+
+@pytest.mark.parametrize("page", [*CORE, "capstone/user_service", *case_studies()])
+def test_a_visible_cell_uses_no_name_from_hidden_code(page: str) -> None:
+    hidden: set[str] = set()
+    visible: set[str] = set()
+    for cell in read(ROOT / "notebooks" / f"{page}.ipynb")["cells"]:
+        if cell["cell_type"] != "code":
+            continue
+        names = names_in(source_of(cell))
+        if "hide-input" in tags_of(cell):
+            hidden |= names.binds
+        else:
+            assert names.reads & (hidden - visible) <= {"check"}, source_of(cell)
+            visible |= names.binds

@@ -93,6 +93,17 @@ def test_no_difference_is_claimed_only_for_the_actions_that_were_compared() -> N
     assert not front.send(ask("add"))["edit"]["unchanged"]
 
 
+def test_a_failed_node_leaves_the_ring_by_the_listings_method() -> None:
+    front = Front(RING, ask("fail", "B"))
+    shown = front.edit("Ring.remove_node", "!= node", "!= 'nobody'")
+    assert not shown["edit"]["unchanged"] and not shown["error"]
+
+
+def test_an_error_outside_the_listing_is_put_in_words() -> None:
+    shown = Front(RING).edit("Ring.add_token", "insort(", "(")
+    assert "the lab cannot continue" in shown["error"]["advice"]
+
+
 def test_actions_that_do_not_fit_an_edit_are_dropped() -> None:
     front = Front("storage/file_system", *solving(2))
     shown = front.edit("REPLICATION_FACTOR", "= 3", "= 2")

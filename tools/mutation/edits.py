@@ -20,6 +20,7 @@ from lessons.chapters import declaration
 from lessons.classroom import check_edit
 from lessons.classroom.editing import MAGIC, run_listing, versions
 from lessons.classroom.sections import select
+from lessons.classroom.stopped import UNEXPECTED
 from lessons.lab import handle_request
 from lessons.lab.registry import find
 from lessons.page import Cells
@@ -162,7 +163,7 @@ def _visit(edit: Edit) -> str:
         for error in (each for each in outputs if each["output_type"] == "error"):
             follows = error["ename"] == "NameError" and visit["errors"]
             if not (follows or error["lacks"]):
-                kind = "explained" if "why" in error else UNEXPLAINED
+                kind = _kind(error.get("why", ""))
                 why = error.get("why", error["evalue"])
                 visit["errors"].append(f"{kind}: cell {number}: {why:.300}")
         texts = [each.get("text") or each.get("data", {}) for each in outputs]
@@ -173,13 +174,20 @@ def _visit(edit: Edit) -> str:
     for reply in _solutions(edit.chapter):
         visit["shown"][-1] = crc32(json.dumps(reply).encode(), visit["shown"][-1])
         if error := reply.get("error"):
-            is_clear = error.get("advice") or EDITED in error["where"]
-            kind = "explained" if is_clear else UNEXPLAINED
+            line = error["where"] if EDITED in error["where"] else ""
+            kind = _kind(error.get("advice", line))
             visit["errors"].append(
                 f"{kind}: lab: {error['where']}: {error['text']:.200}"
             )
     visit["errors"] = list(dict.fromkeys(visit["errors"]))
     return json.dumps({**visit, "seconds": time.process_time()})
+
+
+def _kind(explanation: str) -> str:
+    """Tell an error whose cause is named from one that gets only a general sentence."""
+    if not explanation:
+        return UNEXPLAINED
+    return "explained vaguely" if UNEXPECTED in explanation else "explained"
 
 
 def _solutions(chapter: str) -> Iterator[dict[str, Any]]:

@@ -18,6 +18,7 @@ from lessons.viz.html_helpers import escape, folded
 from lessons.viz.player import Player, play
 
 MAX_EVENTS = 3000  # A longer run takes too long to draw, and to watch.
+UNEXPECTED = "it did not get the result that it relies on"
 FRAME = re.compile(r'File "(.+)", line \d+, in (\S+)\n(?: {4,}(\S.*))?')
 
 
@@ -69,7 +70,7 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
     elif trace is not None and (broken := trace.violation):
         why = f"its run violated {broken.invariant}: {broken.reason.removesuffix('.')}"
     else:
-        why = f"it did not get the result that it relies on ({problem})"
+        why = f"{UNEXPECTED} ({problem})"
     sentence = f"With your edit, this example cannot continue, because {why}."
     if trace is None or not 0 < len(trace) <= MAX_EVENTS:
         return sentence, None

@@ -13,6 +13,7 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.chapters import listing_module
 from lessons.classroom.editing import is_edited, original_code, versions
+from lessons.classroom.stopped import UNEXPECTED
 from lessons.lab.designs import chapter_of
 from lessons.lab.fields import InvalidLabRequest
 from lessons.lab.registry import find
@@ -91,7 +92,7 @@ def _observe(lab: BaseLab, state: LabState) -> list[object]:
 
 
 def explain(error: Exception, chapter: str) -> dict[str, Any]:
-    """Describe an exception, with ``advice`` if it is about a name that has gone."""
+    """Describe an exception, with ``advice`` unless the listing raised it."""
     described = describe_error(error)
     if not is_edited(chapter):
         return described
@@ -105,6 +106,10 @@ def explain(error: Exception, chapter: str) -> dict[str, Any]:
         described["advice"] = (
             f"Your edit renames or removes “{missing[0]}”, but the lab or another "
             "listing seems to use it. Keep its name."
+        )
+    elif EDITED not in described["where"]:
+        described["advice"] = (
+            f"With your edit, the lab cannot continue, because {UNEXPECTED}."
         )
     return described
 

@@ -110,8 +110,12 @@ class Cluster:
     @cached_property
     def ring(self) -> Ring:
         """The ring of the running nodes."""
-        tokens = (Token(at, n) for n in self.running for at in self.tokens_of(n))
-        return self.design(sorted(tokens))
+        tokens = (Token(at, n) for n in self.machines for at in self.tokens_of(n))
+        ring = self.design(sorted(tokens))
+        for name in self.machines:
+            if name not in self.running:
+                ring.remove_node(name)
+        return ring
 
     @cached_property
     def owners(self) -> list[str]:
