@@ -5,8 +5,10 @@ from __future__ import annotations
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager
+from importlib import import_module
+from typing import Any
 
-from lessons.chapters import full_name
+from lessons.chapters import full_name, listing_module
 from lessons.classroom import EditReport, check_edit
 from lessons.classroom.editing import restore_listings, run_listing, versions
 from lessons.classroom.sections import selected_text
@@ -39,6 +41,14 @@ def sources(chapter: str, kind: str) -> list[str]:
     """Return the text of a page's "code" or "markdown" cells."""
     cells = read(ROOT / "notebooks" / f"{full_name(chapter)}.ipynb")["cells"]
     return [source_of(cell) for cell in cells if cell["cell_type"] == kind]
+
+
+def defined_on_page(chapter: str, function: str) -> Any:
+    """Run the cell that defines a function, after the listings, and return it."""
+    (cell,) = [text for text in sources(chapter, "code") if f"def {function}(" in text]
+    names = dict(vars(import_module(listing_module(full_name(chapter) or chapter))))
+    exec(cell, names)
+    return names[function]
 
 
 def suggestions(chapter: str) -> list[tuple[str, str, str]]:

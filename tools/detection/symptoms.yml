@@ -28,9 +28,9 @@ replication/cache:
 replication/consistency_models:
   naive.NoToken: [ReadYourWrites]
 replication/crdts:
-  minimal_naive.AddingCounter: [random_states_obey_the_laws]
-  minimal_naive.NoTieBreaker: [random_states_obey_the_laws]
-  minimal_naive.ShrinkingContext: [random_states_obey_the_laws]
+  minimal_naive.AddingCounter: [LawfulStates]
+  minimal_naive.NoTieBreaker: [LawfulStates]
+  minimal_naive.ShrinkingContext: [LawfulStates]
   # An update that arrives before its cause has no effect on that replica.
   naive.FifoBroadcast: [NoLostUpdates, StrongConvergence]
   naive.UnionSet: [StrongConvergence]

@@ -33,7 +33,7 @@ def register(value: Hashable, op: Operation) -> tuple[Hashable, Hashable]:
         return value, value
     if op.name == "write":
         return op.args[0], None
-    expected, new = op.args  # Compare-and-swap.
+    expected, new = op.args  # Compare-and-set.
     if value == expected:
         return new, True
     return value, False

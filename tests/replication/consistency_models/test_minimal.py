@@ -5,11 +5,11 @@ from __future__ import annotations
 import pytest
 
 from lessons.minimal.consistency_models import SessionClient
-from lessons.replication.consistency_models.study import experiments
 from lessons.replication.consistency_models.study.checks import scenarios
 from lessons.replication.consistency_models.study.checks.naive import NoToken
 from lessons.replication.consistency_models.study.histories import verdicts
 from lessons.sim import Simulation, script
+from tests.edits import defined_on_page
 
 
 def reads(sim: Simulation, until: float = 2.0) -> list[object]:
@@ -50,7 +50,7 @@ def test_a_partitioned_read_is_stale_or_unanswered(
 
 
 def test_read_latency_is_one_round_trip_unless_the_follower_must_wait() -> None:
-    latency = experiments.mean_read_latency
+    latency = defined_on_page("consistency_models", "read_latency")
     assert latency(NoToken, "f1", 0.0) == pytest.approx(0.002)
     assert latency(SessionClient, "leader", 0.0) == pytest.approx(0.08)
     assert latency(SessionClient, "f1", 0.0) == pytest.approx(0.051, abs=0.02)

@@ -4,7 +4,8 @@ from __future__ import annotations
 
 import pytest
 
-from lessons.replication.quorums.study.experiments import staleness, unavailability
+from lessons.replication.quorums.study.experiments import unavailability
+from tests.edits import defined_on_page
 
 
 @pytest.mark.parametrize(
@@ -12,7 +13,8 @@ from lessons.replication.quorums.study.experiments import staleness, unavailabil
     [("LinkedIn, SSD", 0.974), ("LinkedIn, disk", 0.439), ("Yammer", 0.893)],
 )
 def test_staleness_matches_the_paper(fit: str, share: float) -> None:
-    assert staleness(fit, runs=5000).fresh_fraction == pytest.approx(share, abs=0.02)
+    fresh, *_ = defined_on_page("quorums", "staleness")(fit, runs=5000)
+    assert fresh == pytest.approx(share, abs=0.02)
 
 
 def test_unavailability_matches_the_closed_forms() -> None:

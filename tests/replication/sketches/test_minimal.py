@@ -13,17 +13,14 @@ from lessons.replication.sketches.study import minimal_scenarios
 from lessons.replication.sketches.study.checks import invariants
 from lessons.replication.sketches.study.minimal_naive import TrustsArrivalOrder
 
-SKETCHES = [
-    minimal.BloomFilter(64, 2),
-    minimal.CountMinSketch(8, 2),
-    minimal.HyperLogLog(4),
-    minimal.DDSketch(0.1, 100),
-]
+
+class MergesEveryReport(minimal.Aggregator):
+    def on_report(self, server: str, report: minimal.Report) -> None:
+        self.latest[server, len(self.latest)] = report
 
 
 def check_seed(seed: int) -> None:
-    empty = SKETCHES[seed % len(SKETCHES)]
-    assert minimal_scenarios.unreliable(seed, empty).run(until=1.2).violation is None
+    assert minimal_scenarios.any_sketch(seed).run(until=1.2).violation is None
     rng = Random(seed)
     items = [f"u{rng.randrange(60)}" for _ in range(100)]
     bloom = invariants.filled(lambda: minimal.BloomFilter(400, 3), items)
@@ -49,13 +46,14 @@ def test_guarantees_hold_for_more_seeds() -> None:
 @pytest.mark.parametrize(
     "design",
     [
-        minimal_scenarios.MergesEveryReport,
+        with_mixin(MergesEveryReport, minimal_scenarios.Dashboard),
         with_mixin(TrustsArrivalOrder, minimal_scenarios.Dashboard),
     ],
 )
 def test_naive_aggregators_are_caught(design: Any) -> None:
     runs = (
-        minimal_scenarios.unreliable(seed, SKETCHES[1], design) for seed in range(20)
+        minimal_scenarios.unreliable(seed, minimal.CountMinSketch(8, 2), design)
+        for seed in range(20)
     )
     assert any(sim.run(until=1.2).violation for sim in runs)
 

@@ -5,7 +5,7 @@ from random import Random
 
 import pytest
 
-from lessons.check import Explorer, linearizable, models
+from lessons.check import Explorer, Sweep, sweep
 from lessons.check.shrinking.ddmin import ddmin
 from lessons.lab import CORRECT, Session, ask, find, setting
 from lessons.minimal.verification import (
@@ -19,24 +19,17 @@ from lessons.minimal.verification import (
 from lessons.replication.verification.study.checks import invariants, scenarios
 from lessons.replication.verification.study.checks.counterexamples import CHECKERS
 from lessons.replication.verification.study.checks.naive import EagerModel, EagerServer
-from lessons.replication.verification.study.experiments import failing_runs, search_cost
+from lessons.replication.verification.study.experiments import search_cost
 from lessons.replication.verification.study.histories import convert, random_history
 from lessons.replication.verification.study.server import Server
 from tests.lab.playing import play
 
 
 def test_the_checker_agrees_with_the_full_one_and_with_the_definition():
-    verdicts = []
-    for seed in range(1000):
-        recorded = random_history(seed)
-        history = convert(recorded)
-        order = Checker().check(history)
-        verdicts.append(order is not None)
-        assert verdicts[-1] == linearizable(recorded, models.CASRegister(0)).holds
-        assert invariants.ExactVerdict(Checker, history) is None
-        if order is not None:
-            assert invariants.is_valid_order(order)
-            assert all(op.pending or op in order for op in history)
+    assert sweep(scenarios.SWEEPS["histories"], range(100)).holds
+    histories = [convert(random_history(seed)) for seed in range(1000)]
+    assert not any(invariants.ExactVerdict(Checker, each) for each in histories)
+    verdicts = [Checker().check(each) is not None for each in histories]
     assert 200 < sum(verdicts) < 800
 
 
@@ -114,8 +107,9 @@ def test_the_weak_check_does_notice_a_missing_sync(monkeypatch):
 
 @pytest.mark.extended
 def test_aimed_faults_break_only_the_faulty_server():
-    assert failing_runs(EagerServer, 50, aimed=True) > 0
-    assert failing_runs(Server, 50, aimed=True) == 0
+    aimed = Sweep(scenarios.random_run, 1.0, invariants.Linearizable, aimed=True)
+    assert sweep(aimed, range(50), parameters={"design": EagerServer}).failures
+    assert sweep(aimed, range(50), parameters={"design": Server}).holds
 
 
 def test_the_search_in_the_lab_follows_the_selected_design():

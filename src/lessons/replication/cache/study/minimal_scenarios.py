@@ -2,10 +2,11 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from random import Random
 from typing import Any
 
-from lessons.check import with_mixin
+from lessons.check import invariant, with_mixin
 from lessons.minimal.cache import (
     CacheAsideClient,
     CacheNode,
@@ -16,16 +17,20 @@ from lessons.minimal.cache import (
     Update,
 )
 from lessons.node import TimedOut, message
+from lessons.replication.cache.study.checks import invariants
 from lessons.replication.cache.study.checks.invariants import (
     NoStaleReads,
     SingleLoad,
     WithinCapacity,
 )
 from lessons.replication.cache.study.checks.workload import PriceOperation
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
 
 KEY = "price"
 CLIENTS = ("alice", "bob", "carol")
+#: In seconds. They are short, so that entries and leases expire during a random run.
+SHORT_TTL = 0.3
+SHORT_LEASE = 0.15
 
 
 @message
@@ -40,6 +45,7 @@ class SlowDatabase(Database):
     """Starts with a price of 10, and takes time to reply to a query or to update."""
 
     watched = ("price", "queries", "loads", "replies")
+    held: list[Record] | None = None
 
     def __init__(self, query_time: float, update_time: float = 0.0) -> None:
         self.query_time = query_time
@@ -65,16 +71,27 @@ class SlowDatabase(Database):
         """The number of queries in progress."""
         return len(self.replies)
 
+    def reply(self, message: Any) -> None:
+        """Send a reply, unless ``on_query`` is going to send it later."""
+        if self.held is None:
+            super().reply(message)
+        else:
+            self.held.append(message)
+
     async def on_query(  # type: ignore[override]
         self, sender: str, request: Query
     ) -> None:
         """Read the record immediately, and reply after a delay."""
-        record = self.current(request.key)
+        records: list[Record] = []
+        self.held = records
+        super().on_query(sender, request)
+        self.held = None
         self.queries += 1
-        self.replies += ((sender, record.value),)
-        await self.sleep(self.query_time)
-        self.replies = self.replies[1:]
-        self.reply(record)
+        for record in records:
+            self.replies += ((sender, record.value),)
+            await self.sleep(self.query_time)
+            self.replies = self.replies[1:]
+            self.reply(record)
 
     async def on_update(  # type: ignore[override]
         self, sender: str, request: Update
@@ -196,13 +213,12 @@ def shop(
     client: type[CacheAsideClient] = CacheAsideClient,
     query_time: float = 1.0,
     update_time: float = 0.0,
-    lease_time: float = 2.0,
-    ttl: float = 300.0,
+    **options: float,
 ) -> Simulation:
-    """Build a database, a cache and three clients. A message takes 10 ms."""
+    """Build a database, a cache with these options and three clients, 10 ms apart."""
     sim = Simulation(seed, network=Link(Constant(0.01)), invariants=(NoStaleReads,))
     sim.add("database", SlowDatabase, query_time=query_time, update_time=update_time)
-    sim.add("cache", with_mixin(design, WatchedCache), ttl=ttl, lease_time=lease_time)
+    sim.add("cache", with_mixin(design, WatchedCache), **options)
     sim.add(CLIENTS, with_mixin(client, WatchedClient))
     return sim
 
@@ -224,7 +240,8 @@ def slow_update(client: type[CacheAsideClient] = CacheAsideClient) -> Simulation
 def three_misses(design: type[CacheNode] = CacheNode) -> Simulation:
     """Three clients read an uncached price at almost the same time."""
     sim = shop(design=design, query_time=0.15)
-    sim.set_invariants((SingleLoad,))
+    if design().lease_time >= 0.2:  # The guarantee assumes that a load ends in time.
+        sim.set_invariants((SingleLoad,))
     sim.apply(script("0.01 alice read; 0.04 bob read; 0.07 carol read"))
     return sim
 
@@ -235,7 +252,7 @@ def busy_shop(seed: int | str, design: type[CacheNode] = CacheNode) -> Simulatio
     sim = Simulation(seed, network=network, invariants=(NoStaleReads, WithinCapacity))
     sim.add("database", SlowDatabase, query_time=0.04)
     cache = with_mixin(design, WatchedCache)
-    sim.add("cache", cache, capacity=6, ttl=0.3, lease_time=0.15)
+    sim.add("cache", cache, capacity=6, ttl=SHORT_TTL, lease_time=SHORT_LEASE)
     sim.add(CLIENTS, BusyClient, timeout=0.1, retry_delay=0.03)
     nemesis = Nemesis(("crash", "pause", "partition"), every=0.5, duration=0.1)
     sim.inject_random_faults(nemesis, until=1.5)
@@ -245,8 +262,61 @@ def busy_shop(seed: int | str, design: type[CacheNode] = CacheNode) -> Simulatio
 def random_reads(seed: int) -> Simulation:
     """Clients read a price that keeps expiring. No write or fault ends a lease."""
     rng = Random(seed)
-    sim = shop(seed, query_time=rng.uniform(0.01, 0.3), ttl=rng.uniform(0.1, 1.0))
+    sim = shop(
+        seed,
+        query_time=rng.uniform(0.01, 0.3),
+        ttl=rng.uniform(0.1, 1.0),
+        lease_time=2.0,
+    )
     sim.set_invariants((SingleLoad,))
     for client in CLIENTS * 4:
         sim.at(rng.uniform(0.01, 2.0)).ask(client, "read")
     return sim
+
+
+def racing_writes(seed: int) -> Simulation:
+    """Bob's writes race with loads and restarts, and his last delete is lost."""
+    rng = Random(seed)
+    sim = Simulation(
+        seed,
+        network=Link(Constant(0.01)),
+        disk=DiskModel(keep=0.0),
+        invariants=(NoStaleReads,),
+    )
+    sim.add("database", SlowDatabase, query_time=0.09)
+    sim.add("cache", WatchedCache, ttl=SHORT_TTL, lease_time=SHORT_LEASE)
+    sim.add(CLIENTS, WatchedClient, timeout=0.2)
+    for start in (1, 2, 3):
+        sim.at(start).ask("alice", "read")
+        sim.at(start + rng.uniform(0, 0.1)).ask("bob", "write", [10 + start])
+        restarted = rng.choice(("cache", "database"))
+        sim.at(start + rng.uniform(0, 0.3)).restart(restarted)
+        sim.at(start + rng.uniform(0.05, 0.15)).ask("carol", "read")
+        sim.at(start + rng.uniform(0.2, 0.9)).ask("alice", "read")
+    sim.at(3).cut("bob", "cache")
+    sim.at(4).heal()
+    return sim
+
+
+@invariant("A replaced value is served for at most the TTL plus the lease time.")
+def BoundedStaleness(sim: Simulation) -> Iterator[str]:
+    """Apply the bound to a cache with the short TTL and lease time."""
+    return invariants.BoundedStaleness(sim, SHORT_TTL, SHORT_LEASE)
+
+
+def LoadIsTakenOver(sim: Simulation) -> str | None:
+    """When a lease holder crashes, one query gives the other readers the new price."""
+    start = sim.now
+    sim.at(start).ask("bob", "write", [99])
+    sim.at(start + 0.2).ask("alice", "read")
+    sim.at(start + 0.215).crash("alice")
+    before = sim.state["database"].queries
+    readers = ("bob", "carol")
+    for name in readers:
+        sim.at(start + 0.25).ask(name, "read")
+    sim.run(start + 5)
+    for name in readers:
+        if (status := sim.state[name].status) != "read 99":
+            return f"{name.title()}'s status is “{status}” after a write of 99"
+    queries = sim.state["database"].queries - before
+    return f"two readers made {queries} queries" if queries > 1 else None

@@ -148,6 +148,8 @@ def replica_box(moment: Moment, node: str) -> Box:
 def draw_store(moment: Moment) -> Content:
     """Draw the clients' operations above the replicas' logs."""
     clients = [client_box(moment, name) for name in ("alice", "bob")]
+    if moment.last_operation("carol"):
+        clients.append(client_box(moment, "carol"))
     replicas = [replica_box(moment, name) for name in ("f1", "leader", "f2")]
     rows = [Row(boxes, gap=20, overflow="wrap") for boxes in (clients, replicas)]
     return Column(rows, gap=40)

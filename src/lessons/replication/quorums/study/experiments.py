@@ -1,8 +1,4 @@
-"""Availability, and probabilistically bounded staleness (Bailis et al. 2012).
-
-Staleness is a Monte Carlo simulation of the paper's WARS model, which has four random
-delays per replica: the write, its acknowledgement, the read, and its response.
-"""
+"""Availability, and the message delays that Bailis et al. (2012) measured."""
 
 from __future__ import annotations
 
@@ -43,63 +39,3 @@ FITS: Mapping[str, tuple[Delay, Delay]] = {
     "LinkedIn, disk": (Delay(0.38, 1.05, 1.51, 0.183), SSD),
     "Yammer": (Delay(0.939, 3, 3.35, 0.0028), Delay(0.982, 1.5, 3.8, 0.0217)),
 }
-
-
-@dataclass(frozen=True)
-class Staleness:
-    """The results of the trials, as sorted lists of milliseconds.
-
-    Attributes:
-        waits: How long after the acknowledgement a read must start to see the write.
-        reads: The read latencies.
-        writes: The write latencies.
-    """
-
-    waits: list[float]
-    reads: list[float]
-    writes: list[float]
-
-    @property
-    def fresh_fraction(self) -> float:
-        """The fraction of reads that see a write that was just acknowledged."""
-        return sum(wait <= 0 for wait in self.waits) / len(self.waits)
-
-
-def percentile(times: list[float], share: float = 0.999) -> float:
-    """Return the time below which the given fraction of the sorted times lies."""
-    return times[int(share * len(times))]
-
-
-def staleness(
-    fit: str,
-    reads: int = 1,
-    writes: int = 1,
-    replication_factor: int = 3,
-    runs: int = 20_000,
-) -> Staleness:
-    """Simulate ``runs`` trials of one write followed by one read.
-
-    Args:
-        fit: A key of ``FITS``.
-        reads: The read quorum size, R.
-        writes: The write quorum size, W.
-        replication_factor: The number of replicas, N.
-        runs: The number of trials.
-    """
-    write_delay, other_delay = FITS[fit]
-    rng = Random(1)
-    waits = []
-    read_latencies = []
-    write_latencies = []
-    for _ in range(runs):
-        stored = [write_delay.draw(rng) for _ in range(replication_factor)]
-        acks = sorted(time + other_delay.draw(rng) for time in stored)
-        acknowledged = acks[writes - 1]
-        queried = [other_delay.draw(rng) for _ in range(replication_factor)]
-        responded = [time + other_delay.draw(rng) for time in queried]
-        quorum = sorted(range(replication_factor), key=lambda i: responded[i])[:reads]
-        visible = min(stored[i] - queried[i] for i in quorum)
-        waits.append(max(0.0, visible - acknowledged))
-        read_latencies.append(responded[quorum[-1]])
-        write_latencies.append(acknowledged)
-    return Staleness(sorted(waits), sorted(read_latencies), sorted(write_latencies))

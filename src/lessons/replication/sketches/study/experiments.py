@@ -1,12 +1,11 @@
-"""Plots that compare measured errors with their formulas."""
+"""A plot that compares HyperLogLog's measured errors with its formula."""
 
 from __future__ import annotations
 
 from itertools import pairwise
-from math import exp
 
-from lessons.replication.sketches import BloomFilter, HyperLogLog, splitmix64
-from lessons.replication.sketches.batch import count_all, have_all, put_all
+from lessons.replication.sketches import HyperLogLog, splitmix64
+from lessons.replication.sketches.batch import count_all
 from lessons.viz import figure
 from lessons.viz.figure import Picture
 
@@ -34,39 +33,4 @@ def band_picture(runs: int = 12) -> Picture:
         "the band.",
         f"{runs} sketches with 1,024 registers each. The band is two standard "
         f"errors, ±{band:.1f}%.",
-    )
-
-
-def hashes_picture(capacity: int = 10_000, max_hashes: int = 20) -> Picture:
-    """Plot a Bloom filter's false positive rate against its number of hashes."""
-    import numpy
-    from matplotlib import pyplot
-
-    size = round(9.585 * capacity)
-    tried = range(1, max_hashes + 1)
-    wrong = []
-    for hashes in tried:
-        bloom = BloomFilter(capacity, hash=splitmix64, size=size, hashes=hashes)
-        put_all(bloom, numpy.arange(capacity))
-        wrong.append(100 * have_all(bloom, numpy.arange(capacity, 5 * capacity)).mean())
-    fig, axis = pyplot.subplots(figsize=(5.2, 2.4), layout="constrained")
-    axis.plot(
-        tried,
-        [100 * (1 - exp(-hashes * capacity / size)) ** hashes for hashes in tried],
-        label="formula",
-    )
-    axis.plot(tried, wrong, "o", label="measured")
-    axis.set(
-        xlabel="hash functions, k",
-        ylabel="false positive rate (%)",
-        xticks=tried[1::2],
-        ylim=(0, None),
-    )
-    axis.legend()
-    return figure(
-        fig,
-        "The false positive rate falls from 10% with one hash function to 1% with "
-        "seven, and rises to 7% with twenty. The measurements follow the formula.",
-        f"A filter with 9.6 bits for each of {capacity:,} items, queried for "
-        f"{4 * capacity:,} absent ones.",
     )

@@ -76,22 +76,10 @@ class Dashboard(minimal.Aggregator):
 
     def on_report(self, server: str, report: minimal.Report) -> None:
         """Handle the report, and record independently that it arrived."""
-        self.store(server, report)
+        super().on_report(server, report)
         receipt = (server, report.incarnation, report.added)
         self.received = tuple(sorted({*self.received, receipt}))
         self.cells = tuple(self.merged().cells)
-
-    def store(self, server: str, report: minimal.Report) -> None:
-        """Keep the report as the minimal aggregator does."""
-        super().on_report(server, report)
-
-
-class MergesEveryReport(Dashboard):
-    """A naive aggregator that merges every report, including repeated ones."""
-
-    def store(self, server: str, report: minimal.Report) -> None:
-        """Keep the report in addition to all earlier ones."""
-        self.latest[server, len(self.latest)] = report
 
 
 class History:
@@ -208,3 +196,29 @@ def unreliable(
     )
     sim.inject_random_faults(Nemesis(("crash",), every=0.4, duration=0.1), 0.8)
     return sim
+
+
+def any_sketch(seed: int) -> Simulation:
+    """Aggregate one of the four sketches, which the seed picks, under faults."""
+    sketches = (
+        minimal.BloomFilter(16, 2),
+        minimal.CountMinSketch(8, 2),
+        minimal.HyperLogLog(4),
+        minimal.DDSketch(0.1, 100),
+    )
+    return unreliable(seed, sketches[seed % len(sketches)])
+
+
+def AllReported(sim: Simulation) -> str | None:
+    """The aggregator learns of every event that a running server has recorded."""
+    for _ in range(20):
+        received = sim.state["aggregator"].received
+        behind = [
+            server.name
+            for server in sim.state.watching("items")
+            if (server.name, server.incarnation, len(server.items)) not in received
+        ]
+        if not behind or sim.violation:
+            return None
+        sim.run(sim.now + 0.5)
+    return f"it lacks some events of {behind[0]}"

@@ -1,13 +1,9 @@
-"""The work of the checker, and how soon each kind of testing finds the server's bug."""
+"""The work of the checker, with and without memoisation."""
 
 from collections.abc import Hashable
 
-from lessons.check import Sweep, sweep
 from lessons.minimal.verification import Checker, Operation
-from lessons.replication.verification.study.checks.invariants import Linearizable
-from lessons.replication.verification.study.checks.scenarios import random_run
 from lessons.replication.verification.study.histories import concurrent_writes
-from lessons.replication.verification.study.server import Server
 
 
 class CountingChecker(Checker):
@@ -29,9 +25,3 @@ def search_cost(writes: int, *, memoise: bool) -> int:
     checker.memoise = memoise
     checker.check(concurrent_writes(writes))
     return checker.expanded
-
-
-def failing_runs(design: type[Server], runs: int, *, aimed: bool) -> int:
-    """Count the random runs whose history is not linearizable."""
-    scenario = Sweep(random_run, 1.0, Linearizable, {"design": design}, aimed=aimed)
-    return len(sweep(scenario, range(runs)).failures)

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from random import Random
 
-from lessons.check import input_sweep
+from lessons.check import input_sweep, invariant
 from lessons.check.check_result import CheckResult
+from lessons.minimal.cache import LRUCache, Record
 from lessons.replication.cache import POLICIES, Cache
 from lessons.replication.cache.study.traces import hits, zipf
 
@@ -41,6 +42,41 @@ def lfu_follows_a_change_of_popularity(rng: Random) -> CheckResult:
     return None if ratio >= 0.75 else f"{entries} entries get {ratio:.0%} of LRU's hits"
 
 
+@invariant("The minimal cache respects its capacity, and returns only live records.")
+def BoundedAndFresh(rng: Random) -> CheckResult:
+    """Put a record and get one every second. Any eviction policy passes."""
+    cache = LRUCache(8)
+    latest = {}
+    steps = []
+    for now in range(8):
+        key, wanted = rng.choices("abc", k=2)
+        record = Record(str(now) * rng.choice((1, 2, 3, 6, 8)), now)
+        expires = now + rng.choice((1.5, 9.5))
+        cache.put(key, record, expires)
+        latest[key] = (record, expires)
+        steps.append(f"put {key} = {record.value} at {now} s until {expires} s")
+        used = sum(len(k + entry.record.value) for k, entry in cache.entries.items())
+        if used > 8:
+            return f"a cache of 8 bytes holds {used} after: {'; '.join(steps)}"
+        steps.append(f"get {wanted}")
+        expected, deadline = latest.get(wanted, (None, 0))
+        found = cache.get(wanted, now)
+        if found and (found != expected or now > deadline):
+            return f"a cache of 8 bytes returns {found.value} after: {'; '.join(steps)}"
+    return None
+
+
+def KeepsWhatFits(rng: Random) -> CheckResult:
+    """A cache with plenty of room keeps every record until it expires."""
+    cache = LRUCache(200)
+    keys = rng.choices("abc", k=50)
+    for key in keys:
+        cache.put(key, Record("10000", 1), expires=10)
+    missing = [key for key in keys if cache.get(key, now=1) is None]
+    return f"{missing[0]}, one of three small records, is missing" if missing else None
+
+
+MINIMAL_INPUTS = input_sweep(BoundedAndFresh, KeepsWhatFits)
 INPUT_SWEEP = input_sweep(
     capacity_and_expiry_are_respected,
     hit_ratio_is_near_lru,

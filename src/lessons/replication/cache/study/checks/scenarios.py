@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from functools import partial
 from random import Random
 
 from lessons.check import Changes, Sweep, with_mixin
@@ -13,13 +12,17 @@ from lessons.replication.cache import (
     SingleFlight,
 )
 from lessons.replication.cache.cache import POLICIES
+from lessons.replication.cache.study import minimal_scenarios
 from lessons.replication.cache.study.checks.invariants import (
     AllReadsComplete,
     BoundedStaleness,
     NoStaleReads,
     SingleLoad,
 )
-from lessons.replication.cache.study.checks.random_inputs import INPUT_SWEEP
+from lessons.replication.cache.study.checks.random_inputs import (
+    INPUT_SWEEP,
+    MINIMAL_INPUTS,
+)
 from lessons.replication.cache.study.checks.workload import (
     DATABASE,
     Customer,
@@ -27,7 +30,6 @@ from lessons.replication.cache.study.checks.workload import (
     Shop,
     WatchedCache,
 )
-from lessons.replication.cache.study.minimal_scenarios import busy_shop, random_reads
 from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
 
 CACHES = ("c1", "c2")
@@ -130,16 +132,29 @@ SWEEPS = {
         work=Changes("completed"),
     ),
     "minimal": Sweep(
-        busy_shop,
+        minimal_scenarios.busy_shop,
         until=4.0,
-        final_checks=partial(BoundedStaleness, ttl=0.3, max_delay=0.15),
+        final_checks=minimal_scenarios.BoundedStaleness,
         aimed=True,
         work=Changes("completed"),
     ),
+    "minimal_races": Sweep(
+        minimal_scenarios.racing_writes,
+        5.0,
+        (minimal_scenarios.BoundedStaleness, minimal_scenarios.LoadIsTakenOver),
+    ),
+    "minimal_inputs": MINIMAL_INPUTS,
     "cancellations": Sweep(
         cancelled_reads, 3.0, AllReadsComplete, work=Changes("completed")
     ),
-    "readers": Sweep(random_reads, 3.0, work=Changes("completed")),
+    "readers": Sweep(minimal_scenarios.random_reads, 3.0, work=Changes("completed")),
     "inputs": INPUT_SWEEP,
     "local_writes": Sweep(local_writes, 3.0, work=Changes("completed")),
+}
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {
+    "minimal_races": 60,
+    "readers": 20,
+    "minimal_inputs": 100,
+    "minimal": 25,
 }

@@ -35,8 +35,10 @@ from lessons.replication.cache.study.view import label
 from lessons.sim import Constant, Link, Simulation
 
 Name = Literal["alice", "bob", "carol"]
-LEASE_TIME = 10  # Seconds.
-TTL = 30  # Seconds.
+# The listing's durations, scaled so that a few waits reach either deadline.
+LEASE_TIME = 5 * CacheNode().lease_time
+TTL = CacheNode().ttl / 10
+WAIT = 10  # Seconds.
 STEP = 0.15  # Seconds; long enough for a waiting reader to retry.
 
 
@@ -137,6 +139,7 @@ class CacheBoard(SteppedBoard):
             self.tell(f"{name} has no message in the network.", "pending")
             return
         entry = self.sim.state["cache"].entry
+        lease = self.sim.state["cache"].lease
         removal = f"removes {self.cached}" if self.cached else "finds no entry"
         revocation = f", and revokes {self.holder}'s lease" if self.holder else ""
         self.release(message)
@@ -149,32 +152,37 @@ class CacheBoard(SteppedBoard):
             case Update():
                 self.tell(f"The database stores {self.price}, unknown to the cache.")
             case Delete():
+                if self.cached:
+                    removal = f"leaves {self.cached} in the cache"
+                if self.holder and self.sim.state["cache"].lease == lease:
+                    revocation = f", and {self.holder} keeps the lease"
                 self.tell(f"Bob's Delete {removal}{revocation}.")
             case Set() if self.sim.state["cache"].entry in (entry, None):
                 text = "Set ignored"
                 self.tell(f"The cache ignores the Set: {name}'s lease has ended.", "ok")
-            case Set():
+            case Set(record=record):
                 tone = "ok" if self.cached == self.price else "pending"
-                self.tell(f"The cache stores {self.cached} for {TTL} s.", tone)
+                self.tell(f"The cache stores {record.value} for {TTL:g} s.", tone)
         self._record(client, message.to, text, self.tone)
 
     def ask_wait(self) -> None:
-        """Let one lease time pass."""
+        """Let ten seconds pass."""
         holder = self.holder
+        lease = self.sim.state["cache"].lease
         cached = self.cached
-        self.advance(LEASE_TIME)
-        text = f"{LEASE_TIME} s pass."
-        if holder:
+        self.advance(WAIT)
+        text = f"{WAIT} s pass."
+        if holder and lease.expires <= self.sim.now:
             text += f" {holder}'s lease expires."
         if cached and not self.cached:
             text += " The entry expires."
-        if self.holder:
+        if self.holder and self.sim.state["cache"].lease != lease:
             text += f" {self.holder}'s next retry obtains a lease."
         self.tell(text)
-        self._record("", "", f"{LEASE_TIME} s pass")
+        self._record("", "", f"{WAIT} s pass")
 
     def controls(self) -> list[Button | Slider]:
-        return [Button(f"Wait {LEASE_TIME} s", ask("wait"))]
+        return [Button(f"Wait {WAIT} s", ask("wait"))]
 
     def draw(self, stage: Stage) -> Picture:
         return self.picture(CachePicture(self, stage).draw())

@@ -114,8 +114,16 @@ def Causal(sim: Simulation) -> str | None:
 
 
 def Convergence(sim: Simulation) -> str | None:
-    """Check that every follower has caught up, once writes and faults have stopped."""
+    """Every follower catches up, once writes and faults have stopped."""
     for follower in sim.state.watching("leader"):
         if follower.log != sim.state[follower.leader].log:
             return f"{title(follower.name)} has not caught up with its leader"
+    return None
+
+
+def AllAnswered(sim: Simulation) -> str | None:
+    """Every operation gets an answer if no message is lost."""
+    for op in sim.trace.history():
+        if op.outcome != "ok":
+            return f"{op.client.title()}'s {op.name} at {op.called:.2f} s got none"
     return None

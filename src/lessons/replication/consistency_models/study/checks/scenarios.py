@@ -18,6 +18,7 @@ from lessons.replication.consistency_models import (
     ShardLeader,
 )
 from lessons.replication.consistency_models.study.checks.invariants import (
+    AllAnswered,
     Causal,
     Convergence,
     Linearizable,
@@ -65,12 +66,12 @@ def cluster(
     follower: type[Follower] = Follower,
     seed: int = 1,
     network: Network | None = None,
-    fetch_interval: float = 0.2,
+    **options: float,
 ) -> Simulation:
     """Build the minimal store with the followers f1 and f2, and three clients.
 
     By default, the leader's messages take 100 ms to reach f1 and 300 ms to reach f2.
-    All other messages take 10 ms.
+    All other messages take 10 ms. Any ``options`` are passed on to the followers.
     """
     lags = {
         ("leader", "f1"): Link(Constant(0.1)),
@@ -84,7 +85,7 @@ def cluster(
     )
     sim.add("leader", with_mixin(leader, WatchedLeader), followers=FOLLOWERS)
     follower_class = with_mixin(follower, WatchedFollower)
-    sim.add(FOLLOWERS, follower_class, leader="leader", fetch_interval=fetch_interval)
+    sim.add(FOLLOWERS, follower_class, leader="leader", **options)
     sim.add(CLIENTS, with_mixin(client, WatchedClient), leader="leader")
     return sim
 
@@ -190,6 +191,15 @@ def busy_cluster(
     return sim
 
 
+def late_duplicates(seed: int) -> Simulation:
+    """No message is lost, but old ones arrive again. The leader serves reads too."""
+    sim = cluster(seed=seed, network=random_network(faults=False))
+    add_workload(sim, ("leader", *FOLLOWERS))
+    for time in (0.3, 0.6):
+        sim.at(time).replay_messages(20)
+    return sim
+
+
 def busy_shards(
     seed: int,
     reads: ReadPolicy = ReadPolicy.SESSION,
@@ -215,6 +225,9 @@ SWEEPS = {
         aimed=True,
         work=Succeeds("put"),
     ),
+    "minimal_duplicates": Sweep(
+        late_duplicates, 6.0, (Sequential, AllAnswered, Convergence)
+    ),
     "session": Sweep(
         partial(busy_shards, faults=True),
         10.0,
@@ -230,3 +243,5 @@ SWEEPS = {
         work=Succeeds("put"),
     ),
 }
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {"minimal_duplicates": 40, "minimal": 50}

@@ -2,8 +2,9 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from random import Random
-from typing import Any
+from typing import Any, ClassVar
 
 from lessons.minimal.crdts import (
     GCounter,
@@ -14,7 +15,6 @@ from lessons.minimal.crdts import (
     Replica,
     TombstoneSet,
     Vector,
-    pointwise_max,
 )
 from lessons.node import DiskFull, message
 from lessons.replication.crdts.replica import Log, LoggedUpdate
@@ -32,6 +32,11 @@ KIND_OF: dict[type, str] = {
 }
 
 
+def _union(first: Vector, second: Vector) -> Vector:
+    """Combine version vectors without relying on the listing, which is under test."""
+    return dict(sorted((Counter(first) | Counter(second)).items()))
+
+
 @message
 class Tracked:
     """A CRDT, wrapped with a record of its updates that the CRDT itself never reads.
@@ -46,16 +51,21 @@ class Tracked:
     seen: Vector
     log: Log = ()
 
+    @property
+    def value(self) -> Any:
+        """The value of the wrapped state."""
+        return self.crdt.value
+
     def apply(self, replica: str, name: str, args: tuple[Any, ...]) -> Tracked:
         """Apply and record the update with this name."""
         arguments = args if name == "remove" else (replica, *args)
         crdt = getattr(self.crdt, name)(*arguments)
         log = (*self.log, LoggedUpdate(name, args, tuple(self.seen.items())))
-        return Tracked(crdt, pointwise_max(self.seen, {replica: len(log)}), log)
+        return Tracked(crdt, _union(self.seen, {replica: len(log)}), log)
 
     def merge(self, other: Tracked) -> Tracked:
         """Merge the states and the version vectors, and keep the local log."""
-        seen = pointwise_max(self.seen, other.seen)
+        seen = _union(self.seen, other.seen)
         return Tracked(self.crdt.merge(other.crdt), seen, self.log)
 
 
@@ -72,12 +82,19 @@ class MergeRecord:
 class TrackedReplica(Replica):
     """A minimal replica that shows its updates and merges to the simulator."""
 
-    watched = ("of", "value", "seen", "log", "crdt", "last_merge")
+    watched: ClassVar[tuple[str, ...]] = (
+        "of",
+        "value",
+        "seen",
+        "log",
+        "crdt",
+        "last_merge",
+    )
     state: Tracked
     last_merge: MergeRecord | None = None
 
-    def __init__(self, initial: Any, period: float = 0.1) -> None:
-        super().__init__(Tracked(initial, {}), period)
+    def __init__(self, initial: Any, **options: float) -> None:
+        super().__init__(Tracked(initial, {}), **options)
         self.of = KIND_OF[type(initial)]
 
     @property
@@ -131,18 +148,22 @@ class Phone(SetCommands, TrackedReplica):
 
 
 class BusyReplica(TrackedReplica):
-    """Makes six random updates."""
+    """Makes six random updates, and counts them independently of its state."""
+
+    watched = (*TrackedReplica.watched, "completed")
 
     def start(self) -> None:
         """Start the workload, or resume it after a restart."""
         super().start()
+        self.completed = len(self.log)
         self.spawn(self.work())
 
     async def work(self) -> None:
         """Pause for up to 0.4 seconds before each update."""
-        while len(self.log) < 6:
+        while self.completed < 6:
             await self.sleep(0.4 * self.rng.random())
             self.do(*random_update(self.crdt, self.rng))
+            self.completed += 1
 
 
 def random_update(crdt: Any, rng: Random) -> tuple[str, tuple[Any, ...]]:

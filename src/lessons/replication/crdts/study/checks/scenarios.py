@@ -9,7 +9,7 @@ from typing import Any
 
 from lessons.check import Sweep, input_sweep, invariant, variant
 from lessons.minimal import crdts as minimal
-from lessons.node import LessonsError
+from lessons.node import LessonsError, render
 from lessons.replication.crdts.causal_broadcast import CausalBroadcast
 from lessons.replication.crdts.codec import KINDS
 from lessons.replication.crdts.gossip import DeltaGossip, StateGossip
@@ -130,9 +130,28 @@ class Durability:
         for node in replicas(state):
             count = node.seen.get(node.name, 0)
             applied = self.done.get(node.name, 0)
+            if "completed" in node:
+                applied = max(applied, node.completed)
             if count < applied:
-                return f"{node.name} applied {applied} updates but now has {count}"
+                return f"{node.name.title()} completed update {applied}, but lacks it"
             self.done[node.name] = count
+        return None
+
+
+@invariant("A replica keeps every update that it has merged, even after a crash.")
+class NoLostMerges:
+    """The part of ``NoLostUpdates`` that comparing values cannot check."""
+
+    def __init__(self) -> None:
+        self.seen: dict[str, dict[str, int]] = {}
+
+    def __call__(self, state: State) -> str | None:
+        for node in replicas(state):
+            for author, count in self.seen.get(node.name, {}).items():
+                if node.seen.get(author, 0) < count:
+                    update = f"{author.title()}'s update {count}"
+                    return f"{node.name.title()} had seen {update}, but has lost it"
+            self.seen[node.name] = dict(node.seen)
         return None
 
 
@@ -293,14 +312,16 @@ def minimal_trial(seed: int, crdt: type | None = None) -> Simulation:
     """Inject faults into three minimal replicas. By default the seed picks the type."""
     crdt = crdt or MINIMAL_TYPES[seed % len(MINIMAL_TYPES)]
     disk = DiskModel(sync=0.001)
-    sim = Simulation(seed, network=NETWORK, disk=disk, invariants=INVARIANTS)
+    rules = (*INVARIANTS, NoLostMerges)
+    sim = Simulation(seed, network=NETWORK, disk=disk, invariants=rules)
     sim.add(NAMES, BusyReplica, initial=crdt())
     faults = ("crash", "pause", "partition", "one_way", "storm")
     sim.inject_random_faults(Nemesis(faults, every=0.25, duration=0.3), until=2.0)
     return sim
 
 
-def random_states_obey_the_laws(rng: Random) -> Iterator[str]:
+@invariant("Merges obey the three laws, and updates are inflationary.")
+def LawfulStates(rng: Random) -> Iterator[str]:
     """Update and merge three replicas of each minimal type, without a network."""
     for crdt in MINIMAL_TYPES:
         states = {name: Tracked(crdt(), {}) for name in NAMES}
@@ -311,8 +332,12 @@ def random_states_obey_the_laws(rng: Random) -> Iterator[str]:
                 states[name] = before.merge(states[other])
             else:
                 states[name] = before.apply(name, *random_update(before.crdt, rng))
-            yield from Inflationary(before.crdt, states[name].crdt)
-        yield from MergeLaws(*(state.crdt for state in states.values()))
+            after = states[name].crdt
+            for reason in Inflationary(before.crdt, after):
+                yield f"when {render(before.crdt)} becomes {render(after)}, {reason}"
+        final = [state.crdt for state in states.values()]
+        for reason in MergeLaws(*final):
+            yield f"{reason}, among the states {render(final)}"
 
 
 def EventualConvergence(sim: Simulation) -> str | None:
@@ -347,5 +372,7 @@ SWEEPS = {
         final_checks=EventualConvergence,
         aimed=True,
     ),
-    "laws": input_sweep(random_states_obey_the_laws),
+    "laws": input_sweep(LawfulStates),
 }
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {"minimal": 30, "minimal_set": 10, "laws": 40}

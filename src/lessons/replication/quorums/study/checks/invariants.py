@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from itertools import product
 
-from lessons.check import linearizable, models
+from lessons.check import invariant, linearizable, models
 from lessons.replication.crdts import dumps
 from lessons.replication.quorums import QuorumNode, may_be_stale
 from lessons.replication.quorums.study.checks.workload import (
@@ -143,11 +143,12 @@ def FailedWritesInvisible(sim: Simulation) -> Iterator[str]:
                 yield f"the write of {write.value} failed, but {describe(read)}"
 
 
+@invariant("Every operation appears to take effect at a single instant.")
 def Linearizable(sim: Simulation) -> Iterator[str]:
     """The history is linearizable with respect to a single register."""
     verdict = linearizable(sim.trace.history(), models.Register())
     if not verdict:
-        yield str(verdict)
+        yield verdict.sentence
 
 
 def ReplicasConverge(sim: Simulation) -> Iterator[str]:

@@ -29,7 +29,12 @@ from lessons.replication.quorums.study.checks.workload import (
     ScriptedAbdClient,
     ScriptedClient,
 )
-from lessons.replication.quorums.study.minimal_scenarios import busy_register
+from lessons.replication.quorums.study.minimal_scenarios import (
+    QuorumSuffices,
+    busy_register,
+    unequal_quorums,
+    unfinished_writes,
+)
 from lessons.sim import Constant, Link, LogNormal, Nemesis, Network, Simulation, Uniform
 
 NODES = ("n1", "n2", "n3", "n4")
@@ -345,6 +350,8 @@ SWEEPS = {
     "minimal": Sweep(
         busy_register, until=10.0, final_checks=(Linearizable,), aimed=True
     ),
+    "minimal_unequal": Sweep(unequal_quorums, 5.0, work=Succeeds("write")),
+    "minimal_unfinished": Sweep(unfinished_writes, 5.0, QuorumSuffices),
     "store": Sweep(
         random_faults,
         until=6.0,
@@ -373,3 +380,5 @@ SWEEPS = {
     ),
     "partition": Sweep(long_partition, 3.5, STORE_INVARIANTS, work=Succeeds("put")),
 }
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {"minimal_unfinished": 40, "minimal": 40, "minimal_unequal": 12}

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from typing import Literal
+from typing import Literal, cast
 
 from lessons.lab import (
     Button,
@@ -72,7 +72,7 @@ class QuorumBoard(SteppedBoard):
         if len(self.history) == MAX_OPERATIONS:
             raise InvalidLabRequest("the history is full: undo, or start again")
         self.sim.faults.ask(client, operation, args)
-        self.advance(0.3)
+        self.advance(cast(RegisterClient, self.sim.node(client)).timeout + 0.1)
         self.held.clear()
         self.history.append(self.sim.state[client].latest)
         return self.history[-1]
@@ -84,7 +84,8 @@ class QuorumBoard(SteppedBoard):
         copies = len(self.reached("alice"))
         facts = f"Value {value} reaches {copies} of the replicas, and W is {self.w}"
         if call.done:
-            self.tell(f"{facts}, so Alice's write is acknowledged.", "ok")
+            link = "so" if copies >= self.w else "yet"
+            self.tell(f"{facts}, {link} Alice's write is acknowledged.", "ok")
         else:
             self.tell(f"{facts}, so Alice times out. Nothing is undone.", "pending")
 

@@ -69,11 +69,11 @@ def NeverUnderestimates(sketch: Any, truth: dict[Any, int]) -> str | None:
 
 @invariant("A quantile is within a factor 1 ± error of a true one.")
 def WithinRelativeError(
-    sketch: Any, values: Iterable[float], error: float
+    sketch: Any, values: Iterable[float], error: float, step: int = 1
 ) -> str | None:
-    """Compare every percentile with that of the sorted values."""
+    """Compare the percentiles, ``step`` apart, with those of the sorted values."""
     ordered = sorted(values)
-    for percent in range(101):
+    for percent in range(0, 101, step):
         true = ordered[floor(percent / 100 * (len(ordered) - 1))]
         found = sketch.quantile(percent / 100)
         if abs(found - true) > error * abs(true) * (1 + 1e-9):

@@ -16,8 +16,16 @@ from lessons.replication.sketches import (
     PerNode,
     SketchGossip,
 )
-from lessons.replication.sketches.study.checks.random_inputs import INPUT_SWEEP
-from lessons.replication.sketches.study.minimal_scenarios import unreliable
+from lessons.replication.sketches.study.checks.random_inputs import (
+    INPUT_SWEEP,
+    MINIMAL_ACCURACY,
+    MINIMAL_INPUTS,
+)
+from lessons.replication.sketches.study.minimal_scenarios import (
+    AllReported,
+    any_sketch,
+    unreliable,
+)
 from lessons.sim import Link, Nemesis, Simulation, State, Uniform
 
 SERVERS = ("s1", "s2", "s3", "s4", "s5")
@@ -328,6 +336,11 @@ def minimal_trial(seed: int) -> Simulation:
 
 SWEEPS = {
     "minimal": Sweep(minimal_trial, until=1.2, aimed=True, work=Changes("received")),
+    "minimal_kinds": Sweep(any_sketch, 1.2, AllReported, aimed=True),
+    "minimal_inputs": MINIMAL_INPUTS,
+    "minimal_accuracy": MINIMAL_ACCURACY,
     "clicks": Sweep(trial, until=1.5, final_checks=AllCounted, aimed=True),
     "inputs": INPUT_SWEEP,
 }
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_accuracy": 10, "minimal_kinds": 120}

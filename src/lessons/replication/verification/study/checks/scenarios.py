@@ -1,8 +1,10 @@
-"""Scripted, random and exhaustive runs of the server."""
+"""Scripted, random and exhaustive runs of the server, and sweeps of the tools."""
 
 from collections.abc import Sequence
 
+from lessons.check import input_sweep
 from lessons.node import Client
+from lessons.replication.verification.study.checks import random_inputs
 from lessons.replication.verification.study.checks.invariants import MonotonicReads
 from lessons.replication.verification.study.checks.naive import EagerServer
 from lessons.replication.verification.study.server import Read, Server, User, Write
@@ -82,3 +84,17 @@ def small_system(design: type[Server] = EagerServer, reads: int = 2) -> Simulati
     sim.add("bob", Reader, reads=reads)
     sim.set_invariants([MonotonicReads])
     return sim
+
+
+SWEEPS = {
+    "histories": input_sweep(random_inputs.ExactVerdict),
+    "searches": input_sweep(
+        random_inputs.SearchesEnd,
+        random_inputs.OneMinimal,
+        random_inputs.ShortestCounterexample,
+        random_inputs.FindsKnownBug,
+        random_inputs.RepairedModelPasses,
+    ),
+}
+#: The sweeps that test an edit of the listing, and how many seeds each gets.
+LISTING_SWEEPS = {"histories": 200, "searches": 100}

@@ -51,7 +51,7 @@ CHALLENGES = (
     ),
     Challenge(
         "Find a legal order for a history with a pending write.",
-        situation="Alice never got a response. Dave's compare-and-swap found 2, and "
+        situation="Alice never got a response. Dave's compare-and-set found 2, and "
         "replaced it with 3.",
         hint="Who reads Alice's 1? Keep her write until it is needed.",
         explanation="The write that was called first took effect almost last. A "
@@ -68,7 +68,7 @@ CHALLENGES = (
         parameters={"server": CORRECT},
         solution=[
             Step("Click Bob's write.", ask("place", 1)),
-            Step("Click Dave's compare-and-swap.", ask("place", 3)),
+            Step("Click Dave's compare-and-set.", ask("place", 3)),
             Step("Click Carol's read.", ask("place", 2)),
             Step("Click Dave's read.", ask("place", 4)),
             Step("Click Alice's write.", ask("place", 0)),

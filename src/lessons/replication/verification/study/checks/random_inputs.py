@@ -1,0 +1,141 @@
+"""The guarantees of the three searches and of the model, on random inputs."""
+
+from collections.abc import Callable, Iterator
+from itertools import count
+from random import Random
+from typing import TypeVar
+
+from lessons.check import invariant, linearizable, models
+from lessons.minimal.verification import (
+    Checker,
+    ServerModel,
+    State,
+    explore,
+    is_linearizable,
+    shrink,
+)
+from lessons.replication.verification.study.checks.invariants import (
+    is_valid_order,
+    spell_out,
+)
+from lessons.replication.verification.study.checks.naive import EagerModel
+from lessons.replication.verification.study.histories import convert, random_history
+
+T = TypeVar("T")
+MAX_TESTS = 2000  # Far more than any of these small searches needs.
+
+
+def limited(test: Callable[[T], bool], search: str) -> Callable[[T], bool]:
+    """Make a test raise ``TimeoutError`` if a search keeps on calling it."""
+    calls = count()
+
+    def counted(argument: T) -> bool:
+        if next(calls) == MAX_TESTS:
+            raise TimeoutError(f"{search} was still going after {MAX_TESTS:,} tests")
+        return test(argument)
+
+    return counted
+
+
+@invariant("The checker finds a legal order if and only if there is one.")
+def ExactVerdict(rng: Random) -> Iterator[str]:
+    """Compare with ``lessons.check``, which has its own specification."""
+    checker = Checker()
+    for _ in range(10):
+        recorded = random_history(rng.getrandbits(32))
+        history = convert(recorded)
+        expected = linearizable(recorded, models.CASRegister(0)).holds
+        order = checker.check(history)
+        if (order is not None) != expected:
+            verdict = "rejects a " if expected else "accepts a non-"
+            yield f"it {verdict}linearizable history: {spell_out(history)}"
+        elif order is not None:
+            is_complete = all(op.pending or op in order for op in history)
+            if not (is_complete and is_valid_order(tuple(order))):
+                yield f"it returns an illegal order of: {spell_out(history)}"
+
+
+@invariant("A shrunk run still fails, and passes if any one step is removed.")
+def OneMinimal(rng: Random) -> Iterator[str]:
+    """Use a test in which removing one step can make another unnecessary."""
+    steps = list(range(1, rng.randint(4, 12)))
+    first, second, *needed = rng.sample(steps, rng.randint(3, min(5, len(steps))))
+
+    def fails(run: list[int]) -> bool:
+        return set(needed) <= set(run) and (first not in run or second in run)
+
+    result = shrink(steps, limited(fails, f"the shrinking of {len(steps)} steps"))
+    story = (
+        f"if a run fails when it has the steps {sorted(needed)}, unless it has {first} "
+        f"without {second}, then steps 1 to {len(steps)} shrink to {result}"
+    )
+    if not fails(result):
+        yield f"{story}, which passes"
+    for index, step in enumerate(result):
+        if fails(result[:index] + result[index + 1 :]):
+            yield f"{story}, although step {step} can be removed"
+
+
+@invariant("The search returns a shortest run to a violation, if there is one.")
+def ShortestCounterexample(rng: Random) -> Iterator[str]:
+    """Compare with an enumeration of all runs through a graph of seven states."""
+    graph = {state: rng.sample(range(7), 2) for state in range(7)}
+    bad = rng.randrange(7)
+
+    def steps(state: int) -> dict[str, int]:
+        return {f"{state}→{successor}": successor for successor in graph[state]}
+
+    ends: dict[tuple[str, ...], int] = {(): 0}
+    for _ in graph:
+        if shortest := [run for run, end in ends.items() if end == bad]:
+            break
+        ends = {
+            (*run, step): successor
+            for run, end in ends.items()
+            for step, successor in steps(end).items()
+        }
+    holds = limited(lambda state: state != bad, "the search of seven states")
+    found = explore(0, steps, holds).counterexample
+    expected = [*shortest] or [None]
+    if found not in expected:
+        yield (
+            f"with the successors {graph}, the search from 0 for a violation in "
+            f"state {bad} returns {found} instead of {expected[0]}"
+        )
+
+
+class _IgnoresWrites(ServerModel):
+    def visible_value(self, state: State) -> int:
+        return 0
+
+
+def _counterexample(model: ServerModel) -> tuple[str, ...] | None:
+    holds = limited(is_linearizable, "the search of the model")
+    return explore(State(), model.steps, holds).counterexample
+
+
+@invariant("Exploring the model finds a bug that has been planted in the server.")
+def FindsKnownBug(rng: Random) -> Iterator[str]:
+    """One bug shows only after a crash, and the other after an acknowledgement."""
+    writes = rng.randint(1, 2)
+    bugs = {"reads from memory": EagerModel, "always answers 0": _IgnoresWrites}
+    for bug, model in bugs.items():
+        if _counterexample(model(writes, 2)) is None:
+            yield f"a server that {bug} passes, with writes={writes} and reads=2"
+
+
+@invariant("The model of the repaired server has only linearizable histories.")
+def RepairedModelPasses(rng: Random) -> Iterator[str]:
+    """Explore it with two writes, so that one can follow a crash."""
+    run = _counterexample(ServerModel(2, rng.randint(1, 2)))
+    if run is not None:
+        yield f"it fails after the steps [{', '.join(run)}]"
+
+
+def SearchesEnd(rng: Random) -> Iterator[str]:
+    """Each search of a small input comes to an end."""
+    for check in (OneMinimal, ShortestCounterexample, RepairedModelPasses):
+        try:
+            list(check(rng))
+        except TimeoutError as error:
+            yield str(error)
