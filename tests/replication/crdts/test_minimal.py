@@ -20,6 +20,7 @@ from lessons.replication.crdts.study.checks.scenarios import (
     shopping,
 )
 from lessons.trace import Changed
+from tests.edits import defined_on_page
 
 
 def states_of(crdt: type, seed: int) -> list[tuple[str, Any]]:
@@ -78,3 +79,8 @@ def test_a_restarted_replica_does_not_reuse_a_dot() -> None:
     )
     sim.run(until=0.7)
     assert sim.state["bob"].value == {"milk", "tea"}
+
+
+def test_the_traffic_exercise_imports_the_names_that_its_task_uses() -> None:
+    answer = defined_on_page("crdts", "bytes_per_update")
+    assert {"Sent", "Changed", "Merge"} <= set(answer.__globals__)
