@@ -37,6 +37,7 @@ UNSAFE = {
 }
 STALLING = {
     "quorums RegisterClient.load_newest": ("self.r,", "3,", "QuorumSuffices"),
+    "cache CacheNode.on_delete": ("self.reply(Deleted())", "pass", "WriteCompletes"),
     "cache CacheNode.on_get": ("record is not None", "False", "LoadIsTakenOver"),
     "cache LRUCache.put": ("+ size > self.capacity", "> 0", "KeepsWhatFits"),
     "consistency_models Follower.on_append": (

@@ -304,10 +304,17 @@ def BoundedStaleness(sim: Simulation) -> Iterator[str]:
     return invariants.BoundedStaleness(sim, SHORT_TTL, SHORT_LEASE)
 
 
+def WriteCompletes(sim: Simulation) -> str | None:
+    """A write completes once the faults are over."""
+    sim.at(sim.now).ask("bob", "write", [99])
+    sim.run(sim.now + 2)
+    status = sim.state["bob"].status
+    return None if status == "wrote 99" else f"Bob's status is “{status}”"
+
+
 def LoadIsTakenOver(sim: Simulation) -> str | None:
     """When a lease holder crashes, one query gives the other readers the new price."""
-    start = sim.now
-    sim.at(start).ask("bob", "write", [99])
+    start = sim.now  # ``WriteCompletes`` has just written 99.
     sim.at(start + 0.2).ask("alice", "read")
     sim.at(start + 0.215).crash("alice")
     before = sim.state["database"].queries

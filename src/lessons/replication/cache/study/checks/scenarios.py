@@ -141,7 +141,11 @@ SWEEPS = {
     "minimal_races": Sweep(
         minimal_scenarios.racing_writes,
         5.0,
-        (minimal_scenarios.BoundedStaleness, minimal_scenarios.LoadIsTakenOver),
+        (
+            minimal_scenarios.BoundedStaleness,
+            minimal_scenarios.WriteCompletes,
+            minimal_scenarios.LoadIsTakenOver,
+        ),
     ),
     "minimal_inputs": MINIMAL_INPUTS,
     "cancellations": Sweep(

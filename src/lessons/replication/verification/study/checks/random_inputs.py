@@ -96,7 +96,7 @@ def ShortestCounterexample(rng: Random) -> Iterator[str]:
         }
     holds = limited(lambda state: state != bad, "the search of seven states")
     found = explore(0, steps, holds).counterexample
-    expected = [*shortest] or [None]
+    expected = shortest or (None,)
     if found not in expected:
         yield (
             f"with the successors {graph}, the search from 0 for a violation in "
