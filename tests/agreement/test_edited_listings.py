@@ -29,6 +29,7 @@ STALLING = [
     ("paxos", "Learner", " // 2 + 1", ""),
     ("replicated_kv", "KVClient", "timeout = 0.1", "timeout = 0.002"),
     ("locks", "LeaseClient", "self.spawn(self.keep_alive(lease))", "pass"),
+    ("locks", "Storage.on_write", " < ", " <= "),
     ("isolation", "Shard", "reply(Vote(yes))", "reply(Vote(False))"),
     ("byzantine", "Replica", "self.change_view(min(later))", "pass"),
 ]

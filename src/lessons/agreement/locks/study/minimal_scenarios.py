@@ -44,9 +44,9 @@ RESTART_WHILE_FREE = (
     "0.05 alice acquire; 0.15 alice release; 0.2 restart lock; 0.3 bob acquire"
 )
 LATE_RENEWAL = (
-    "0.01 drift_clock alice 0.905; 0.05 alice acquire; 0.1 alice write; "
-    "0.2 pause alice; 1.04 resume alice; 1.05 delay alice lock 2 0.03; "
-    "1.3 alice release"
+    "0.01 drift_clock alice 0.905; 0.05 alice acquire; 0.1 alice read; "
+    "0.15 alice write; 0.2 pause alice; 1.04 resume alice; "
+    "1.05 delay alice lock 2 0.03; 1.3 alice release"
 )
 SERVER_RESTART = "0.05 alice acquire; 0.2 restart lock; 0.3 bob acquire"
 
