@@ -7,7 +7,7 @@ from typing import Any
 import pytest
 
 from lessons.lab.registry import find
-from lessons.lab.widget import _set, make
+from lessons.lab.widget import _on_request, _set, make
 
 
 def replies_to(request: Any, monkeypatch: pytest.MonkeyPatch) -> list[Any]:
@@ -15,7 +15,7 @@ def replies_to(request: Any, monkeypatch: pytest.MonkeyPatch) -> list[Any]:
     widget, sent = make(find("foundations/simulation")), []
     monkeypatch.setattr(widget, "send", sent.append)
     try:
-        widget._on_request(widget, {"id": 7, "request": request}, [])
+        _on_request(widget, {"id": 7, "request": request}, [])
     except AttributeError:
         sent.append("and failed")
     return sent
@@ -43,10 +43,10 @@ def test_a_repeated_request_runs_once_and_the_next_widget_is_new_but_linked(
     monkeypatch.setattr(lab, "_widget", None)
     seed, first = lab.widgets()["seed"], lab.live()
     message = {"id": 7, "request": {"open": lab.name, "session": "a"}}
-    first._on_request(first, message, [])
+    first._handle_custom_msg(message, [])
     session = first.api.sessions["a"]
     assert lab.live() is first
-    first._on_request(first, message, [])
+    first._handle_custom_msg(message, [])
     second = lab.live()
     assert second is not first and second.api.sessions["a"] is session
     seed.value = "41"

@@ -77,9 +77,9 @@ def widget_class() -> Any:
             self._lab = lab
             self.api = api
             self.is_unheard = False  # Whether a front end has had to ask twice.
-            self._opened: dict[object, Any] = {}  # The replies to "open", by ID.
+            self.opened: dict[object, Any] = {}  # The replies to "open", by ID.
             super().__init__(**values)
-            self.on_msg(self._on_request)
+            self.on_msg(_on_request)
 
         @property
         def state(self) -> dict[str, Any]:
@@ -87,31 +87,33 @@ def widget_class() -> Any:
             states = [each.run.state for each in self.api.sessions.values()]
             return (states[-1] if states else self._lab.start).to_json()
 
-        def _on_request(self, _: Any, content: dict[str, Any], buffers: Any) -> None:
-            number = content.get("id")
-            # An interrupt leaves the run in the middle of a step, so it cannot go on.
-            reply = {"lost": True, "message": "Interrupted.", "refused": "Interrupted."}
-            request = content.get("request", {})
-            if number in self._opened:  # A retry would enter an endless loop again.
-                self.is_unheard = True
-                self.send({"id": number, "reply": self._opened[number]})
-                return
-            try:
-                if request.get("restore"):
-                    restore_listings()
-                reply = self.api.answer(
-                    request,
-                    lambda part: self.send({"id": number, "done": part}),
-                )
-            finally:  # Always reply, or the front end would wait for ever.
-                self.send({"id": number, "reply": reply})
-                if "open" in request:
-                    self._opened[number] = reply
-
         def __repr__(self) -> str:
             return f"LessonLab({self._lab.name!r})"
 
     return LessonLab
+
+
+def _on_request(live: Any, content: dict[str, Any], buffers: Any) -> None:
+    """Reply to a message from the front end of a widget."""
+    number = content.get("id")
+    # An interrupt leaves the run in the middle of a step, so it cannot go on.
+    reply = {"lost": True, "message": "Interrupted.", "refused": "Interrupted."}
+    request = content.get("request", {})
+    if number in live.opened:  # A retry would enter an endless loop again.
+        live.is_unheard = True
+        live.send({"id": number, "reply": live.opened[number]})
+        return
+    try:
+        if request.get("restore"):
+            restore_listings()
+        reply = live.api.answer(
+            request,
+            lambda part: live.send({"id": number, "done": part}),
+        )
+    finally:  # Always reply, or the front end would wait for ever.
+        live.send({"id": number, "reply": reply})
+        if "open" in request:
+            live.opened[number] = reply
 
 
 def controls(lab: BaseLab) -> dict[str, Any]:
