@@ -161,7 +161,7 @@ message_queue: [Message Queues and Replicated Logs, message broker, exactly-once
 event_processing: ["Event Pipelines: Backpressure and Load Shedding", backpressure, back-pressure, bounded queue,
   bounded buffer, load shedding, admission control, credit-based flow control, metastable failure, retry storm,
   retry amplification, goodput, Little's law, CoDel, bandwidth-delay product, head-of-line blocking, at-least-once,
-  deduplication, dead-letter queue, fan-out, complex event processing]
+  deduplication, dead-letter queue, fan-out]
 stream_processing: [Stream Processing, unbounded stream, unbounded data, event time, processing time, tumbling window,
   sliding window, hopping window, session window, watermark, allowed lateness, trigger, keyed state,
   checkpoint barrier, barrier alignment, Chandy-Lamport, Chandy–Lamport, exactly-once semantics, exactly-once,

@@ -14,7 +14,7 @@ foundations/failure_detection:
 foundations/merkle_trees:
   naive.UnsyncedTree: [TreeMatchesStore]
 partitioning/peer_to_peer:
-  minimal_scenarios.AnswersWithAnyContacts: [FindsClosest]
+  minimal_scenarios.AnswersWithAnyContacts: [LookupsAreExact]
 partitioning/sharding:
   naive.NoEpochCheck: [CaughtUp, NoLostWrites]
   naive.TimeoutMeansFailure: [NoLostWrites]
@@ -48,9 +48,9 @@ replication/sketches:
   naive.MergesConservative: [frequencies_merge_exactly]
   naive.OrsRegisters: [distinct_counts_merge_exactly]
 agreement/blockchain:
-  minimal_naive.KeepsFirstBranch: [final_check]
-  minimal_naive.KeepsSpentOutputs: [final_check]
-  minimal_naive.LatestBlockWins: [final_check]
+  minimal_naive.KeepsFirstBranch: [TreesAreValid, final_check]
+  minimal_naive.KeepsSpentOutputs: [TreesAreValid]
+  minimal_naive.LatestBlockWins: [TreesAreValid, final_check]
   naive.ChecksOnlyHashLinks: [forged_blocks_do_no_harm]
   naive.Concatenates: [different_parts_have_different_encodings]
   naive.DuplicateLeafMerkleRoot: [forged_blocks_do_no_harm]

@@ -2,8 +2,9 @@
 
 Write `states(samples, wait, keep)` for the rule `load > 80`, which is evaluated once a
 minute. Each entry of `samples` is a number, None (no scrape took place) or "stale" (a
-stale marker). The rule uses the latest entry that is not None among the current minute
-and the four before it. Its condition is false if there is none, or if that is a marker.
+marker that says that the series has ended). The rule uses the latest entry that is not
+None among the current minute and the four before it. Its condition is false if there is
+none, or if that is a marker.
 
 `wait` is the rule's `for` duration and `keep` is its `keep_firing_for`, in minutes.
 Both count from the first minute in which the condition has its new value. Return one

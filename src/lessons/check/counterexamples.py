@@ -72,6 +72,8 @@ class Counterexample:
             invariants that it violates.
         explanation: One or two sentences that explain the failure.
         source: Where the bug was reported, or the part of a paper that prevents it.
+        guaranteed: False if a correct design with other settings may fail this case.
+            *Test my edit* then leaves it out.
     """
 
     title: str
@@ -81,6 +83,7 @@ class Counterexample:
     check: Check
     explanation: str
     source: str
+    guaranteed: bool = True
 
     def verdict(self, version: Any) -> tuple[str, ...]:
         """Return the names of the invariants that ``version`` violates in this case."""

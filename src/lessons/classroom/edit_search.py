@@ -117,7 +117,7 @@ class Search:
         cases = declaration(self.chapter, "checks.counterexamples", "COUNTEREXAMPLES")
         for each in cases or ():
             bases = getattr(each.correct, "__mro__", [each.correct])
-            if all(base.__module__ != listing for base in bases):
+            if not each.guaranteed or all(base.__module__ != listing for base in bases):
                 continue
             origin = f"the case written for the mistake “{each.title}”"
             if isinstance(each.check, SimulationCheck):

@@ -8,7 +8,7 @@ from itertools import count
 from typing import cast
 
 from lessons.agreement.blockchain.study.minimal_invariants import INVARIANTS
-from lessons.check import Sweep
+from lessons.check import Sweep, invariant
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.blockchain import (
     SUBSIDY,
@@ -38,11 +38,6 @@ def mine_on(parent: str, miner: str, *transactions: Transaction) -> Block:
     coinbase = Transaction((), (Output(miner, SUBSIDY),), parent)
     blocks = (Block(parent, (coinbase, *transactions), nonce) for nonce in count())
     return next(filter(has_proof_of_work, blocks))
-
-
-def violations(tree: BlockTree) -> Iterator[str]:
-    """Yield the names of the invariants that a block tree violates."""
-    return (check.__name__ for check in INVARIANTS if check(tree))
 
 
 def grown(design: type[BlockTree], branches: list[list[str]]) -> tuple[BlockTree]:
@@ -86,19 +81,29 @@ def faulty_network(seed: int) -> Simulation:
     return sim
 
 
-def final_check(sim: Simulation) -> list[str]:
-    """Check each tree, allowing an open fork ten more block intervals to resolve."""
+@invariant("Every miner's tree satisfies Minted, SpentOnce and MostWork.")
+def TreesAreValid(sim: Simulation) -> Iterator[str]:
+    """Check the tree of each miner that is up."""
+    for name in ("n1", "n2", "n3"):
+        if sim.state[name].up:
+            for check in INVARIANTS:
+                if problem := check(cast(Miner, sim.node(name)).tree):
+                    yield f"at {name}, {problem} ({check.__name__})"
+
+
+def final_check(sim: Simulation) -> str | None:
+    """The miners come to have the same chain, except possibly for its last block."""
     trees = [cast(Miner, sim.node(name)).tree for name in ("n1", "n2", "n3")]
     for _ in range(10):
         chains = [tree.chain(tree.tip) for tree in trees]
         if all(a[:-1] == b[: len(a) - 1] for a in chains for b in chains):
-            return [name for tree in trees for name in violations(tree)]
+            return None
         sim.run(sim.now + 10)
-    return ["Agreement"]
+    return "a fork is still open"
 
 
 def ConfirmsNewPayment(sim: Simulation) -> str | None:
-    """Check that a payment with no rival, given to one miner, enters every chain."""
+    """A payment with no rival, given to one miner, enters every chain."""
     miners = [cast(Miner, sim.node(name)) for name in ("n1", "n2", "n3")]
     receiver = sim.world.rng_for("payment").choice(miners)
 
@@ -107,7 +112,7 @@ def ConfirmsNewPayment(sim: Simulation) -> str | None:
 
     # The payment spends the reward of block 1, so a fork must not remove that block.
     if not eventually(sim, lambda: len(chain(receiver)) > 6, PATIENCE, every=5.0):
-        return "the chain has stopped growing"
+        return "the chain is still too short for the payment to be made"
     coinbase = chain(receiver)[1].transactions[0]
     payment = Transaction(tuple(created(coinbase)), (Output("carol", SUBSIDY - 1),))
     receiver.after(0.0, receiver.on_transaction, "alice", payment)
@@ -121,5 +126,9 @@ def ConfirmsNewPayment(sim: Simulation) -> str | None:
 
 
 MINIMAL_SWEEP = Sweep(
-    faulty_network, 80.0, (final_check, ConfirmsNewPayment), name="minimal", aimed=True
+    faulty_network,
+    80.0,
+    (TreesAreValid, final_check, ConfirmsNewPayment),
+    name="minimal",
+    aimed=True,
 )

@@ -6,7 +6,7 @@ from collections.abc import Callable
 from functools import partial
 from typing import Any
 
-from lessons.check import with_mixin
+from lessons.check import invariant, with_mixin
 from lessons.dataflow.event_processing.study.checks.invariants import (
     AcceptedEventsAreDelivered,
     EventsAreAccountedFor,
@@ -152,8 +152,15 @@ def lossy_pipeline(seed: int) -> Simulation:
     return pipeline(seed, network=LOSSY)
 
 
+@invariant("Every event offered to the source is still waiting, or has been counted.")
+def SourceAccountsForEvents(sim: Simulation) -> str | None:
+    """Apply ``EventsAreAccountedFor`` to the source's queue."""
+    source: Any = sim.node("source")
+    return EventsAreAccountedFor(source.queue)
+
+
 def drains(sim: Simulation) -> list[str]:
-    """Check that the accepted events arrive in order, and are all acknowledged."""
+    """The accepted events arrive in order, and are all acknowledged."""
     source: Any = sim.node("source")
     transform: Any = sim.node("transform")
 
@@ -167,8 +174,7 @@ def drains(sim: Simulation) -> list[str]:
     stored = sim.state["archive"].has
     problems = [
         AcceptedEventsAreDelivered(sim),
-        EventsAreAccountedFor(source.queue),
         "items are still unacknowledged" if unacknowledged() else None,
-        f"out of order: {stored}" if list(stored) != sorted(stored) else None,
+        f"their order is {stored}" if list(stored) != sorted(stored) else None,
     ]
     return [problem for problem in problems if problem]

@@ -164,7 +164,7 @@ def trial(seed: int) -> Simulation:
 
 
 def AllStepsTaken(sim: Simulation) -> str | None:
-    """Check that every node with weights has taken the last step."""
+    """Every node with weights takes the last step."""
     for node in sim.state.watching("step"):
         if node.step < SHORT.steps:
             return f"{node.name} has stopped after step {node.step}"

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from lessons.check import with_mixin
+from lessons.check import invariant, with_mixin
 from lessons.minimal.delayed_tasks import (
     Ack,
     Claim,
@@ -229,8 +229,15 @@ def long_stalls(seed: int) -> Simulation:
     return sim
 
 
+@invariant("With idempotency keys, no invoice is delivered twice.")
+def NoExtraInvoices(sim: Simulation) -> str | None:
+    """Look for a second copy in the inbox."""
+    got = sorted(sim.state[MAIL_SERVICE].got)
+    return f"the inbox has {got}" if len(set(got)) < len(got) else None
+
+
 def delivered_once(sim: Simulation) -> str | None:
-    """Check that the inbox has exactly one copy of each accepted invoice."""
+    """The inbox gets one copy of each accepted invoice."""
     got = sorted(sim.state[MAIL_SERVICE].got)
     accepted = sorted(sim.state[SHOP].accepted)
-    return None if got == accepted else f"accepted {accepted}, delivered {got}"
+    return None if got == accepted else f"it has {got} out of {accepted}"

@@ -143,7 +143,7 @@ def with_controller_faults(seed: int) -> Simulation:
 
 
 def converges(sim: Simulation) -> str | None:
-    """Run until the fleet matches Alice's last request, or until time 10."""
+    """The fleet comes to match Alice's last request."""
     desired = node_of(sim.world, "alice").desired
     while sim.now < 10 and differs_from_desired(sim, desired.version, desired.replicas):
         sim.run(sim.now + 0.3)

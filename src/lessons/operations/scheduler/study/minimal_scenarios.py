@@ -184,7 +184,7 @@ def random_faults(seed: int, design: type[Scheduler] = Scheduler) -> Simulation:
 
 
 def finishes(sim: Simulation) -> str | None:
-    """Run on after the last fault, and check that all tasks complete."""
+    """All tasks complete after the last fault."""
     scheduler: Any = sim.node("master")
     while sim.now < 20 and not sim.violation:
         if len(scheduler.results) == len(scheduler.tasks):
@@ -225,15 +225,15 @@ SHOWN = (
 
 
 def runs_a_new_task(sim: Simulation) -> str | None:
-    """Check that a user's task completes. A submission may be lost, so try five."""
+    """A newly submitted task completes."""
     scheduler: Any = sim.node("master")
     before = len(scheduler.results)
-    for _ in range(5):
+    for _ in range(5):  # A submission may be lost.
         sim.at(sim.now).ask("bob", "submit", [1, 1, 0, 0.1])
         sim.run(sim.now + 2.0)
         if sim.violation or len(scheduler.results) > before:
             return None
-    return "no newly submitted task completes"
+    return "five submissions have had no result"
 
 
 def random_demands(seed: int) -> Simulation:

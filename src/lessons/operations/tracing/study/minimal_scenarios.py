@@ -214,13 +214,15 @@ class DroppedSpansAreCounted(WorldInvariant):
         return None
 
 
+@invariant("A stored trace has at most one root, and spans of only one request.")
 def OneRequestPerTrace(sim: Simulation) -> str | None:
-    """A stored trace has at most one root, and spans of only one request."""
+    """Examine the collector's trees."""
     return invariants.mixed_trace(trees(sim.world))
 
 
+@invariant("All services make the same sampling decision for a trace.")
 def ConsistentSampling(sim: Simulation) -> str | None:
-    """All services make the same sampling decision for a trace."""
+    """Compare the decisions that the services have recorded."""
     return invariants.disagreement(ledgers(sim.world))
 
 

@@ -6,6 +6,7 @@ from collections.abc import Coroutine, Sequence
 from contextlib import closing, suppress
 from typing import Any
 
+from lessons.check import invariant
 from lessons.minimal import workflow as minimal
 from lessons.minimal.workflow import Ack, Append, Event, History
 from lessons.node import Client, Node, TimedOut, message
@@ -234,15 +235,23 @@ def order_history(sim: Simulation) -> History:
     return history
 
 
+@invariant("A completed order has been paid for exactly once.")
+def CompletedOrderIsPaid(sim: Simulation) -> str | None:
+    """Count the bank's charges, if the order has completed."""
+    if not any(event.kind == "complete" for event in order_history(sim)):
+        return None
+    charges = len(vars(sim.node("bank"))["charges"])
+    return None if charges == 1 else f"Alice was charged {charges} times"
+
+
 def order_completes(sim: Simulation) -> str | None:
-    """Run on after the faults, and check that the order completes and is paid."""
+    """The order completes after the last fault."""
     sim.run(max(sim.now, FAULTS_END))
     while sim.now < 30 and not sim.violation:
         sim.run(sim.now + 0.5)
         if any(event.kind == "complete" for event in order_history(sim)):
-            charges = len(vars(sim.node("bank"))["charges"])
-            return None if charges == 1 else f"Alice was charged {charges} times"
-    return str(sim.violation or "the order has not completed")
+            return None
+    return str(sim.violation or "its history records no completion")
 
 
 def random_deployment(seed: int) -> Simulation:

@@ -169,9 +169,14 @@ def busy_devices(seed: int, design: type[Replica] = Replica) -> Simulation:
 
 
 def all_devices_agree(sim: Simulation) -> list[str]:
-    """At the end of a run, all devices hold the same records."""
+    """All devices come to hold the same records."""
     first, *others = (
         {key: entry.record for key, entry in sim.state[name].entries.items()}
         for name in DEVICES
     )
-    return [f"{other} differs from {first}" for other in others if other != first]
+    return [
+        f"the {DEVICES[0]} and the {name} disagree about “{key}”"
+        for name, other in zip(DEVICES[1:], others, strict=True)
+        for key in sorted(first | other)
+        if first.get(key) != other.get(key)
+    ]

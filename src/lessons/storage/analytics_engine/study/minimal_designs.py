@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from functools import partial
 
-from lessons.check import Counterexample, PropertyCheck
+from lessons.check import Counterexample, PropertyCheck, SimulationCheck
 from lessons.minimal.analytics_engine import (
     Coordinator,
     Output,
@@ -18,6 +18,7 @@ from lessons.storage.analytics_engine.study.minimal_scenarios import (
     SIX_FLIGHTS,
     AcceptsDuplicates,
     MatchesSingleNode,
+    QueryFinishes,
     cluster,
 )
 
@@ -66,8 +67,8 @@ SHOWN = (
         "never retries a task",
         NeverRetries,
         Coordinator,
-        "MatchesSingleNode",
-        PropertyCheck(MatchesSingleNode, counted),
+        "QueryFinishes",
+        SimulationCheck(lambda design: counted(design)[0], 1.0, QueryFinishes),
         "One worker crashes, and the query never has a result.",
         "Dean and Ghemawat 2004",
     ),

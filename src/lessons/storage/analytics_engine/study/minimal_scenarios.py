@@ -6,7 +6,7 @@ from collections.abc import Callable
 from random import Random
 from typing import Any
 
-from lessons.check import Sweep, variant
+from lessons.check import Sweep, invariant, variant
 from lessons.minimal.analytics_engine import (
     AGGREGATES,
     Batch,
@@ -75,12 +75,18 @@ def row_by_row(table: Batch, query: Query) -> dict[Any, Any]:
     return {key: FUNCTIONS[query.aggregate](groups[key]) for key in sorted(groups)}
 
 
+def QueryFinishes(sim: Simulation) -> str | None:
+    """The query finishes."""
+    if sim.state["coordinator"].result is None:
+        return "the coordinator has no result"
+    return None
+
+
+@invariant("A query returns the result that a single machine computes.")
 def MatchesSingleNode(sim: Simulation) -> str | None:
-    """The query has finished, with the result that a single machine computes."""
+    """Check the result, if the query has finished."""
     node = sim.state["coordinator"]
-    if node.result is None and node.expected is not None:
-        return "the query has not finished"
-    if node.result != node.expected:
+    if node.result is not None and node.result != node.expected:
         return f"the result is {node.result} instead of {node.expected}"
     return None
 
@@ -152,4 +158,6 @@ def trial(seed: int, design: type[Coordinator] = Coordinator) -> Simulation:
     return sim
 
 
-SWEEP = Sweep(trial, until=10.0, final_checks=MatchesSingleNode, aimed=True)
+SWEEP = Sweep(
+    trial, until=10.0, final_checks=(MatchesSingleNode, QueryFinishes), aimed=True
+)

@@ -8,6 +8,7 @@ from contextlib import suppress
 from dataclasses import replace
 from math import fsum, isclose
 from random import Random
+from typing import cast
 
 from lessons.check import invariant, with_mixin
 from lessons.minimal.graph_database import (
@@ -228,7 +229,7 @@ def busy_cluster(seed: int, design: type[Coordinator] = Coordinator) -> Simulati
     owners = {name: rng.choice(SERVERS) for name in NAMES}
     network = Link(Uniform(0.001, 0.02), loss=0.03, duplicate=0.03)
     sim = Simulation(seed, network=network, invariants=(TraversalsAreComplete,))
-    sim.add(SERVERS, Shard, graph=FRIENDS, owners=owners)
+    sim.add(SERVERS, WatchedShard, graph=FRIENDS, owners=owners)
     sim.add("alice", with_mixin(design, WatchedCoordinator), owners=owners)
     for number in range(1, 9):
         query = [rng.choice(NAMES), rng.randint(0, 4)]
@@ -272,14 +273,26 @@ def random_ranking(seed: int, worker: type[Worker] = Worker) -> Simulation:
     return pregel(graph, rng.choice(placements), PageRank(12, 4), seed, worker)
 
 
+def RankingFinishes(sim: Simulation) -> str | None:
+    """Every vertex halts, and the master ends the computation."""
+    master = cast(Master, sim.node("master"))
+    return None if master.finished else f"the master is in superstep {master.step}"
+
+
+@invariant("The final ranks add up to 1.")
 def RanksSumToOne(sim: Simulation) -> str | None:
-    """The final ranks add up to 1."""
+    """Add up the ranks, if the computation has finished."""
+    if RankingFinishes(sim) is not None:
+        return None
     total = fsum(values_of(sim).values())
     return None if isclose(total, 1) else f"the ranks add up to {total:.3f}"
 
 
+@invariant("The final ranks are those that the formula gives on one machine.")
 def RanksMatchOneMachine(sim: Simulation) -> str | None:
-    """The final ranks are those that the formula gives on one machine."""
+    """Repeat the computation, if it has finished."""
+    if RankingFinishes(sim) is not None:
+        return None
     worker = workers_of(sim)[0]
     graph = worker.graph
     damping = worker.program.damping
@@ -295,4 +308,4 @@ def RanksMatchOneMachine(sim: Simulation) -> str | None:
     return f"the rank of {wrong[0]} is wrong" if wrong else None
 
 
-RANK_CHECKS = (RanksSumToOne, RanksMatchOneMachine)
+RANK_CHECKS = (RankingFinishes, RanksSumToOne, RanksMatchOneMachine)

@@ -250,7 +250,7 @@ def busy_store(seed: int, design: str | type = "correct") -> Simulation:
 
 
 def becomes_clean(sim: Simulation) -> str | None:
-    """Give the repair service up to five seconds to restore the disks."""
+    """The repair service restores every fragment, and removes every orphan."""
     while sim.now < 6 and not sim.violation and DisksMatchMetadata(sim):
         sim.run(sim.now + 0.3)
     return DisksMatchMetadata(sim)

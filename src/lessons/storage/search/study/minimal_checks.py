@@ -72,7 +72,17 @@ def mismatch(searchers: list[Searcher], texts: dict[int, str], rng: Random) -> s
     ]
     if pages == expected and {id for id, _, _ in pages} == scan:
         return ""
-    return f"{query!r} gives {pages}, but should give {expected}, with the ids {scan}"
+    return (
+        f"in the documents {texts}, a search for {test.__name__} of {query!r} gives "
+        f"{pages}, but should give {expected}, with the ids {sorted(scan)}"
+    )
+
+
+def is_current(writer: IndexWriter, written: dict[int, str | None]) -> bool:
+    """Return whether all writes are visible, as they may be even before a refresh."""
+    hits = search([writer.searcher()], " ".join(WORDS), len(written) + 1, 0, False)
+    texts = {id: text for id, text in written.items() if text}
+    return {id: text for id, _, text in hits} == texts
 
 
 def random_run(seed: int, design: type[IndexWriter] = IndexWriter) -> str:
@@ -108,7 +118,7 @@ def random_run(seed: int, design: type[IndexWriter] = IndexWriter) -> str:
         else:
             writer.begin_merge([s for s in writer.segments if rng.random() < 0.8])
             merging.add(shard)
-        if step in ("refresh", "crash"):
+        if step in ("refresh", "crash") or is_current(writer, acknowledged[shard]):
             visible[shard] = dict(acknowledged[shard])
         texts = {id: text for part in visible for id, text in part.items() if text}
         snapshots.append(([each.searcher() for each in writers], texts))

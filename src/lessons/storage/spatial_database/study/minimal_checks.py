@@ -1,10 +1,19 @@
-"""The minimal R-tree as an index of the full package's tables."""
+"""Checks of the minimal module, and its R-tree as an index of the full package."""
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from itertools import product
+from random import Random
+
+from lessons.check import invariant
 from lessons.minimal import spatial_database as minimal
 from lessons.storage.spatial_database import BBox
 from lessons.storage.spatial_database.indexes import BoxScan
+from lessons.storage.spatial_database.orientation import in_polygon
+from lessons.storage.spatial_database.study.checks.invariants import (
+    BoundingBoxesAreMinimal,
+)
 
 
 class MinimalIndex(BoxScan):
@@ -38,3 +47,82 @@ class MinimalIndex(BoxScan):
         found = list(self.tree.search(minimal.Rect(*window)))
         self.visited += self.tree.visited
         return found
+
+
+def random_box(rng: Random) -> minimal.Rect:
+    """Return a rectangle on a grid of 8 by 8 cells."""
+    return minimal.bounding_box((rng.randrange(8), rng.randrange(8)) for _ in "ab")
+
+
+def random_tree(rng: Random) -> minimal.RTree:
+    """Return a tree of fewer than 40 rectangles."""
+    tree = minimal.RTree(rng.randint(3, 8))
+    for number in range(rng.randrange(40)):
+        tree.insert(str(number), random_box(rng))
+    return tree
+
+
+@invariant("Key ranges cover a window, and exactly so if squares may be single cells.")
+def RangesCoverTheWindow(rng: Random) -> Iterator[str]:
+    """Scan an index that has a row in every cell."""
+    window = random_box(rng)
+    cells = {str(cell): cell for cell in product(range(8), range(8))}
+    index = sorted((minimal.z_order(x, y, 3), id) for id, (x, y) in cells.items())
+    inside = {
+        id for id, at in cells.items() if BBox(*at, *at).intersects(BBox(*window))
+    }
+    for size in (1, 2):
+        found = list(minimal.scan(index, minimal.key_ranges(window, 3, size)))
+        if missed := inside - set(found):
+            yield f"the ranges for {window} miss the cell {min(missed)}"
+        if size == 1 and len(found) > len(inside):
+            yield f"{window} has {len(inside)} cells, but its ranges have {len(found)}"
+
+
+@invariant("An R-tree has minimal boxes, and answers queries as a full scan does.")
+def TreeMatchesFullScan(rng: Random) -> Iterator[str]:
+    """Run a window query and a nearest-neighbour query."""
+    tree = random_tree(rng)
+    if problem := BoundingBoxesAreMinimal(tree):
+        yield problem
+    boxes = {id: BBox(*box) for id, box in tree.boxes.items()}
+    window = random_box(rng)
+    found = list(tree.search(window))
+    for id, box in boxes.items():
+        if found.count(id) != int(box.intersects(BBox(*window))):
+            yield f"a search of {window} has {found.count(id)} of the box {tuple(box)}"
+    at = (rng.randint(-5, 12), rng.randint(-5, 12))
+    ranked = [(round(distance, 6), id) for distance, id in tree.nearest(at)]
+    exact = {
+        id: round(box.min_distance(BBox(*at, *at)), 6) for id, box in boxes.items()
+    }
+    if sorted(id for _, id in ranked) != sorted(boxes):
+        yield f"the neighbours of {at} do not include each box exactly once"
+    for (distance, id), least in zip(ranked, sorted(exact.values()), strict=False):
+        if not distance == exact[id] == least:
+            yield (
+                f"from {at}, the next box is {least} away, but the search gives "
+                f"{tuple(boxes[id])} and the distance {distance}"
+            )
+
+
+@invariant("A polygon query finds exactly the points inside it or on its boundary.")
+def PointsAreLocated(rng: Random) -> Iterator[str]:
+    """Compare ray casting with that of the full package, at every point of a grid."""
+    ring = [(rng.randrange(5), rng.randrange(5)) for _ in range(rng.randint(3, 6))]
+    ring.append(ring[0])
+    parts = ("interior", "boundary", "exterior")
+    tree = minimal.RTree()
+    wanted = []
+    for x, y in product(range(5), range(5)):
+        part = parts[in_polygon((float(x), float(y)), (tuple(ring),))]
+        if (answer := minimal.locate((x, y), ring)) != part:
+            yield f"{(x, y)} belongs to the {part} of {ring}, not the {answer}"
+        tree.insert(f"{x},{y}", minimal.Rect(x, y, x, y))
+        if part != "exterior":
+            wanted.append(f"{x},{y}")
+    if (found := sorted(minimal.points_in_polygon(tree, ring))) != wanted:
+        yield f"a search of {ring} gives {found} instead of {wanted}"
+
+
+CHECKS = (RangesCoverTheWindow, TreeMatchesFullScan, PointsAreLocated)

@@ -3,7 +3,7 @@
 from collections.abc import Iterator, Sequence
 from random import Random
 
-from lessons.check import Counterexample, PropertyCheck
+from lessons.check import Counterexample, PropertyCheck, invariant
 from lessons.minimal.spatial_database import (
     Entry,
     Rect,
@@ -85,6 +85,7 @@ def _tree(design: type[RTree], points: Sequence[tuple[int, int]]) -> RTree:
     return tree
 
 
+@invariant("A search finds every row that a full scan finds.")
 def minimal_tree_misses_no_row(rng: Random) -> str | None:
     """Search a random window among random points."""
     (x, y), *points = [(rng.randrange(20), rng.randrange(20)) for _ in range(30)]

@@ -2,7 +2,7 @@
 
 from random import Random
 
-from lessons.check import Counterexample, PropertyCheck
+from lessons.check import Counterexample, PropertyCheck, invariant
 from lessons.minimal.vector_database import Filter, Hnsw, Neighbour, Vector, accept_all
 from lessons.storage.vector_database.study.experiments import clusters
 
@@ -108,6 +108,7 @@ def clustered(design: type[Hnsw], seed: int | str = 1, spread: int = 25) -> Hnsw
     return index
 
 
+@invariant("Degrees are bounded, and results are complete and never stale.")
 def minimal_index_keeps_its_invariants(rng: Random) -> str | None:
     """Delete from and filter random points. Reachability is not guaranteed."""
     index = clustered(Hnsw, rng.getrandbits(32))
@@ -141,6 +142,7 @@ SHOWN = (
         PropertyCheck(AllVectorsReachable, lambda design: (clustered(design),)),
         "Short edges displace the long ones, which were the only way to some nodes.",
         "Malkov and Yashunin 2020",
+        guaranteed=False,
     ),
     Counterexample(
         "never prune",

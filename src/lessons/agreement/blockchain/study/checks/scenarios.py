@@ -121,3 +121,4 @@ SWEEPS = {
     "minimal": minimal_scenarios.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 150}

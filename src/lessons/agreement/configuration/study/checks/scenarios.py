@@ -208,3 +208,4 @@ SWEEPS = {
         work=Changes("received"),
     ),
 }
+LISTING_SWEEPS = {"minimal": 120}

@@ -139,3 +139,4 @@ SWEEPS = {
     ),
     "minimal_election": minimal_scenarios.ELECTION_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 50, "minimal_election": 30}

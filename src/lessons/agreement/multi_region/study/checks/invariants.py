@@ -131,13 +131,15 @@ def older_read(sim: Simulation, than: str) -> str | None:
     return None
 
 
+@invariant("A session's reads reflect its earlier writes.")
 def ReadYourWrites(sim: Simulation) -> str | None:
-    """A session's reads reflect its earlier writes."""
+    """Compare each read with the session's last write of that key."""
     return older_read(sim, than="write")
 
 
+@invariant("A session's reads never go back in time.")
 def MonotonicReads(sim: Simulation) -> str | None:
-    """A session's reads never go back in time."""
+    """Compare each read with the session's last read of that key."""
     return older_read(sim, than="read")
 
 

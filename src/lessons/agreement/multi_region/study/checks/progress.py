@@ -16,7 +16,7 @@ User = WatchedSession | RegionUser
 
 
 def WritesResume(sim: Simulation) -> Iterator[str]:
-    """Check that every client has a further write acknowledged."""
+    """Every client has a further write acknowledged."""
     for name in sorted(sim.world.clients):
         if not sim.state[name].up:
             continue

@@ -260,3 +260,4 @@ SWEEPS = {
         lagging_follower, 14.0, (invariants.LossBoundedByLag, WritesResume)
     ),
 }
+LISTING_SWEEPS = {"minimal": 90}

@@ -186,7 +186,10 @@ SWEEPS = {
     "minimal": Sweep(
         minimal_scenarios.lossy_pipeline,
         until=1.0,
-        final_checks=minimal_scenarios.drains,
+        final_checks=(
+            minimal_scenarios.drains,
+            minimal_scenarios.SourceAccountsForEvents,
+        ),
     ),
     "live_update": Sweep(
         live_update, until=2.0, final_checks=upgrade.UpdateLosesNoEvents, aimed=True
@@ -194,3 +197,4 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "stop": Sweep(random_stop, 2.0, PipelineRecovers, work=Changes("stopped")),
 }
+LISTING_SWEEPS = {"minimal": 400}

@@ -263,3 +263,4 @@ SWEEPS = {
     "minimal": minimal_scenarios.SWEEP,
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 300}

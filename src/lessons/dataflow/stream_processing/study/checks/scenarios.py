@@ -293,3 +293,4 @@ SWEEPS = {
     "resubmitted": Sweep(resubmitted, TRIAL, AllResultsArrive),
     "idle_phone": Sweep(random_silence, 4.5, WindowsClose),
 }
+LISTING_SWEEPS = {"minimal": 60}

@@ -50,7 +50,7 @@ def ReplicaCountSettles(sim: Simulation) -> str | None:
     """After a long constant load, the count is unchanged for ten more minutes."""
     count = sim.state["fleet"].count
     end = sim.now + 600
-    while sim.now < end:
+    while sim.now < end and not sim.violation:
         sim.run(sim.now + 15)
         if sim.state["fleet"].count != count:
             return f"the count still goes from {count} to {sim.state['fleet'].count}"

@@ -306,3 +306,4 @@ SWEEPS = {
         work=Delivers("SetReplicas"),
     ),
 }
+LISTING_SWEEPS = {"minimal": 130, "surge": 30}

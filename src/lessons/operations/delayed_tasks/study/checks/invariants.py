@@ -145,18 +145,19 @@ INVARIANTS = (
 )
 
 
-@invariant("A task becomes available again when its lease expires.")
 def ExpiredLeaseIsReleased(sim: Simulation) -> str | None:
-    """Checked at the end of a run."""
+    """A task becomes available again when its lease expires."""
     for card in cards_of(sim.state) or ():
         if card.state == "leased" and card.due + MAX_LATENESS < sim.now * 1000:
             return f"{card.id} is still leased after {card.due} ms"
     return None
 
 
-@invariant("Every accepted task eventually completes after the last fault.")
 def EveryTaskCompletes(sim: Simulation) -> str | None:
-    """Checked at the end of a run in which tasks have enough attempts."""
+    """Every accepted task eventually completes after the last fault.
+
+    This assumes that tasks have enough attempts.
+    """
     cards = cards_of(sim.state)
     if cards is None:
         return "the server is down"

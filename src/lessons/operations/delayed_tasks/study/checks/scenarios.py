@@ -22,6 +22,7 @@ from lessons.operations.delayed_tasks.study.checks.workload import (
     Mailer,
 )
 from lessons.operations.delayed_tasks.study.minimal_scenarios import (
+    NoExtraInvoices,
     chaos,
     delivered_once,
     long_stalls,
@@ -102,8 +103,12 @@ def trial(
 
 
 def all_done(sim: Simulation) -> str | None:
-    """Check that every task completes within ``RECOVERY_TIME`` of the last fault."""
-    while sim.now < TRIAL + RECOVERY_TIME and EveryTaskCompletes(sim):
+    """Every task completes after the last fault."""
+    while (
+        sim.now < TRIAL + RECOVERY_TIME
+        and not sim.violation
+        and EveryTaskCompletes(sim)
+    ):
         sim.run(sim.now + 1.0)
     return ExpiredLeaseIsReleased(sim) or EveryTaskCompletes(sim)
 
@@ -137,7 +142,7 @@ SWEEPS = {
     "minimal": Sweep(
         chaos,
         TRIAL + 2.0,
-        (all_done, delivered_once),
+        (all_done, NoExtraInvoices, delivered_once),
         name="minimal",
         aimed=True,
         work=Changes("got"),
@@ -149,3 +154,4 @@ SWEEPS = {
         dying_workers, TRIAL + 20.0, ExpiredLeaseIsReleased, work=Changes("accepted")
     ),
 }
+LISTING_SWEEPS = {"minimal": 90, "stalls": 35}

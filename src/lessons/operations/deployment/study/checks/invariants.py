@@ -237,7 +237,7 @@ def differs_from_desired(sim: Simulation, version: str, count: int) -> str | Non
     """Describe the reachable instances, unless ``count`` of ``version`` are ready."""
     runs = reachable_instances(sim)
     wanted = [f"{version} ready"] * count
-    return None if runs == wanted else f"desired {wanted}, but observed {runs}"
+    return None if runs == wanted else f"the instances are {runs}, not {wanted}"
 
 
 ALWAYS: tuple[Any, ...] = (SurgeBounded, NoStaleCommands, ConfigMatchesCode)

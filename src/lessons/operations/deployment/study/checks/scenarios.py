@@ -224,3 +224,4 @@ SWEEPS = {
     ),
     "busy": Sweep(busy_rollout, TRIAL + 1.2, settles, name="busy"),
 }
+LISTING_SWEEPS = {"minimal": 130}

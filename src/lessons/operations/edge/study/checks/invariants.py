@@ -82,9 +82,11 @@ def ReadingsArriveInOrder(state: State) -> str | None:
 INVARIANTS = (NoAcknowledgedReadingLost, NoDuplicateDelivery, ReadingsArriveInOrder)
 
 
-@invariant("Once the network heals, the device adopts and reports its desired state.")
 def ShadowConverges(sim: Simulation) -> str | None:
-    """Holds provided that nobody operates the device locally."""
+    """Once the network heals, the device adopts and reports its desired state.
+
+    This assumes that nobody operates the device locally.
+    """
     cloud: Any = sim.world.machines[CLOUD].process
     desired = sim.state[CLOUD].desired
     lamp = sim.state[SENSOR].lamp
@@ -96,9 +98,8 @@ def ShadowConverges(sim: Simulation) -> str | None:
     )
 
 
-@invariant("Once the network heals, every queued reading is delivered.")
 def AllReadingsDelivered(sim: Simulation) -> str | None:
-    """Checks that delivery eventually happens."""
+    """Once the network heals, every queued reading is delivered."""
     return (
         "; ".join(
             f"{node.name} still stores {node.stored}"

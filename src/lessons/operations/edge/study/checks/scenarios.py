@@ -119,10 +119,12 @@ def trial(seed: int) -> Simulation:
 
 
 def check_convergence(sim: Simulation) -> str | None:
-    """Run until the system has converged, or return what is still wrong."""
+    """Every reading is delivered, and the device reaches its desired state."""
     while (
-        wrong := AllReadingsDelivered(sim) or ShadowConverges(sim)
-    ) and sim.now < FAULT_PERIOD + RECOVERY_TIMEOUT:
+        (wrong := AllReadingsDelivered(sim) or ShadowConverges(sim))
+        and sim.now < FAULT_PERIOD + RECOVERY_TIMEOUT
+        and not sim.violation
+    ):
         sim.run(sim.now + 0.25)
     return wrong
 
@@ -145,3 +147,4 @@ SWEEPS = {
     "webhooks": WEBHOOK_SWEEP,
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 300}

@@ -196,6 +196,18 @@ INVARIANTS = (
 )
 
 
+@invariant("A receiver is notified of a resolution only after the alert itself.")
+def ResolutionFollowsAlert(sim: Simulation) -> str | None:
+    """The half of ``ResolutionIsNotified`` that holds at every moment."""
+    for person in live_nodes(sim.world, OnCall):
+        received = person.received()
+        if any(
+            (id, True) not in received[: at + 1] for at, (id, _) in enumerate(received)
+        ):
+            return f"{person.name.title()} got a resolution without its alert"
+    return None
+
+
 def ResolutionIsNotified(sim: Simulation) -> str | None:
     """Exactly the receivers of a firing alert are notified of its resolution."""
     firing = {
@@ -204,16 +216,11 @@ def ResolutionIsNotified(sim: Simulation) -> str | None:
         for id in monitor.firing_titles()
     }
     for person in live_nodes(sim.world, OnCall):
-        received = person.received()
-        if any(
-            (id, True) not in received[: at + 1] for at, (id, _) in enumerate(received)
-        ):
-            return f"{person.name.title()} got a resolution without its alert"
         if over := [
             title(each) for id, each in person.open_alerts().items() if id not in firing
         ]:
             return f"{person.name.title()} got no resolution of {', '.join(over)}"
-    return None
+    return ResolutionFollowsAlert(sim)
 
 
 def FiringAlertIsNotified(sim: Simulation) -> str | None:
@@ -241,8 +248,9 @@ def NoResolvedAlertReturns(sim: Simulation) -> str | None:
     return None
 
 
+@invariant("Without faults or reminders, every notification contains something new.")
 def NoDuplicateNotifications(sim: Simulation) -> str | None:
-    """Without faults or reminders, every notification contains something new."""
+    """Compare each mail with the earlier ones to the same person."""
     for person in live_nodes(sim.world, OnCall):
         received: set[tuple[str, bool]] = set()
         for time, mail in person.inbox:

@@ -30,6 +30,7 @@ from lessons.operations.monitoring.study.checks.invariants import (
     INVARIANTS,
     FiringAlertIsNotified,
     NoResolvedAlertReturns,
+    ResolutionFollowsAlert,
     ResolutionIsNotified,
     ScrapedValuesWereServed,
 )
@@ -187,7 +188,7 @@ def plan_faults(sim: Simulation, rng: Random) -> None:
 
 
 def eventually_notified(sim: Simulation) -> str | None:
-    """Run on until all notifications have arrived, since the network stays lossy."""
+    """The receivers are notified of every firing alert, and of its resolution."""
     while (
         (
             violation := ResolutionIsNotified(sim)
@@ -227,7 +228,7 @@ SWEEPS = {
     "minimal": Sweep(
         minimal_scenarios.with_faults,
         480,
-        eventually_notified,
+        (ResolutionFollowsAlert, eventually_notified),
         name="minimal",
         aimed=True,
     ),
@@ -245,3 +246,4 @@ SWEEPS = {
         aimed=True,
     ),
 }
+LISTING_SWEEPS = {"minimal": 70}

@@ -307,3 +307,4 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "outage": Sweep(random_outage, 1.0, ScheduleResumes),
 }
+LISTING_SWEEPS = {"minimal": 65, "minimal_shares": 30}

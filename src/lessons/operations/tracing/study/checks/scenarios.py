@@ -242,6 +242,7 @@ SWEEPS = {
         minimal_burst, 1.5, minimal_scenarios.FINAL_CHECKS, work=Delivers("Ack")
     ),
 }
+LISTING_SWEEPS = {"minimal": 110, "minimal_burst": 50}
 
 
 def make_spans(*rows: Sequence[Any]) -> list[SpanRecord]:

@@ -33,6 +33,7 @@ from lessons.operations.workflow.study.checks.workload import (
     WorkflowUser,
 )
 from lessons.operations.workflow.study.minimal_scenarios import (
+    CompletedOrderIsPaid,
     busy_shop,
     order_completes,
     random_deployment,
@@ -247,8 +248,15 @@ SWEEPS = {
         name="replicated",
         aimed=True,
     ),
-    "minimal": Sweep(busy_shop, TRIAL, order_completes, name="minimal", aimed=True),
+    "minimal": Sweep(
+        busy_shop,
+        TRIAL,
+        (order_completes, CompletedOrderIsPaid),
+        name="minimal",
+        aimed=True,
+    ),
     "fan_out": Sweep(fan_out, 4.0, work=Changes("state")),
     "deployment": Sweep(random_deployment, 8.0, work=Changes("cursor")),
     "inputs": input_sweep(only_the_same_code_replays),
 }
+LISTING_SWEEPS = {"minimal": 120, "deployment": 50}

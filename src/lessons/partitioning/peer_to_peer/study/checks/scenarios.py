@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from lessons.check import Delivers, Sweep, with_mixin
+from lessons.check import Delivers, Sweep, invariant, with_mixin
 from lessons.partitioning.peer_to_peer import Peer, PeerOptions, id_of, nearest
 from lessons.partitioning.peer_to_peer.study import minimal_scenarios
 from lessons.partitioning.peer_to_peer.study.checks.common import (
@@ -161,6 +161,12 @@ def turnover(seed: int) -> Simulation:
     return sim
 
 
+@invariant("With complete routing tables, a lookup returns the k closest other peers.")
+def LookupsAreExact(sim: Simulation) -> str | None:
+    """``FindsClosest`` is a safety property if the tables need no time to converge."""
+    return FindsClosest(sim)
+
+
 SWEEPS = {
     "joins": Sweep(joins, 8.0, FindsClosest, name="joins"),
     "churn": Sweep(
@@ -181,6 +187,7 @@ SWEEPS = {
     "turnover": Sweep(turnover, 55.0, ValueAvailable, name="turnover"),
     "minimal": Sweep(minimal_scenarios.turnover, 3.5, ValueAvailable, name="minimal"),
     "minimal_lookups": Sweep(
-        minimal_scenarios.converged, 0.1, FindsClosest, name="minimal_lookups"
+        minimal_scenarios.converged, 0.1, LookupsAreExact, name="minimal_lookups"
     ),
 }
+LISTING_SWEEPS = {"minimal": 100, "minimal_lookups": 100}

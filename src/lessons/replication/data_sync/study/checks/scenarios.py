@@ -241,3 +241,4 @@ SWEEPS = {
         resolved_conflicts, 4.0, (Convergence, Quiescence), work=Delivers("VersionList")
     ),
 }
+LISTING_SWEEPS = {"minimal": 100}

@@ -154,3 +154,4 @@ SWEEPS = {
     ),
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 150, "minimal_ranks": 200}

@@ -262,3 +262,4 @@ SWEEPS = {
         work=Succeeds("put"),
     ),
 }
+LISTING_SWEEPS = {"minimal": 50}

@@ -243,3 +243,4 @@ SWEEPS = {
     "minimal": MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 120}

@@ -34,6 +34,7 @@ from lessons.storage.spatial_database.study.checks.invariants import (
 from lessons.storage.spatial_database.study.checks.random_inputs import (
     GEOMETRY_SWEEP,
     INPUT_SWEEP,
+    MINIMAL_SWEEP,
 )
 from lessons.storage.spatial_database.study.checks.workload import (
     POINTS,
@@ -126,6 +127,8 @@ SWEEPS = {
         (AllShardsRecover, NoDuplicateRows, MatchesSingleNode),
         aimed=True,
     ),
+    "minimal": MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
     "geometry": GEOMETRY_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 300}

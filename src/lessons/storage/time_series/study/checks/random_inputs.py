@@ -5,7 +5,7 @@ from __future__ import annotations
 from itertools import accumulate, combinations, pairwise
 from random import Random
 
-from lessons.check import input_sweep
+from lessons.check import input_sweep, invariant
 from lessons.check.check_result import CheckResult
 from lessons.minimal.time_series import XorCodec, series_key
 from lessons.storage.time_series import XorChunk
@@ -44,12 +44,14 @@ def blocks_contain_their_timestamps(rng: Random) -> CheckResult:
     return TimestampInBlockRange(partition, time, rng.randint(1, 10**7))
 
 
+@invariant("Every value is decoded to exactly the bits that were encoded.")
 def minimal_encoding_is_lossless(rng: Random) -> CheckResult:
     """Encode a random walk whose steps are of any magnitude."""
     steps = [rng.uniform(-2, 2) * 10.0 ** rng.randint(-17, 3) for _ in range(10)]
     return minimal_designs.LosslessEncoding(XorCodec, list(accumulate(steps)))
 
 
+@invariant("Different labels have different keys.")
 def minimal_keys_are_unique(rng: Random) -> CheckResult:
     """Use names and values from a small alphabet that includes punctuation."""
     words = ["".join(rng.choices('ab,"', k=rng.randint(1, 2))) for _ in range(30)]

@@ -153,3 +153,4 @@ SWEEPS = {
     "minimal": MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 2000}

@@ -71,6 +71,5 @@ def graph_searches_are_complete(rng: Random) -> CheckResult:
 
 
 GRAPH_SWEEP = input_sweep(graph_searches_are_complete)
-INPUT_SWEEP = input_sweep(
-    exact_search_is_correct, recall_meets_its_target, minimal_index_keeps_its_invariants
-)
+INPUT_SWEEP = input_sweep(exact_search_is_correct, recall_meets_its_target)
+MINIMAL_SWEEP = input_sweep(minimal_index_keeps_its_invariants)

@@ -29,6 +29,7 @@ from lessons.storage.vector_database.study.checks.invariants import (
 from lessons.storage.vector_database.study.checks.random_inputs import (
     GRAPH_SWEEP,
     INPUT_SWEEP,
+    MINIMAL_SWEEP,
 )
 from lessons.storage.vector_database.study.checks.workload import WorkloadClient
 
@@ -110,6 +111,8 @@ SWEEPS = {
         (AllShardsRecover, NoStaleResults, MatchesSingleNode),
         aimed=True,
     ),
+    "minimal": MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
     "graphs": GRAPH_SWEEP,
 }
+LISTING_SWEEPS = {"minimal": 500}

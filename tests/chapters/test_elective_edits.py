@@ -1,0 +1,68 @@
+"""In the electives, an edit is called a violation only if it breaks safety."""
+
+import pytest
+
+from tests.edits import report_on
+
+pytestmark = pytest.mark.extended
+
+#: A chapter, a definition, its old and new text, and the outcome with the check's name.
+EDITS = [
+    (
+        "analytics_engine",
+        "Coordinator",
+        "after(self.timeout",
+        "after(99",
+        "stalled QueryFinishes",
+    ),
+    (
+        "graph_database",
+        "Master",
+        "total = 0.0",
+        "total = 0.0; await self.sleep(9)",
+        "stalled RankingFinishes",
+    ),
+    (
+        "edge",
+        "Device",
+        "desired.version >",
+        "desired.version <",
+        "stalled ShadowConverges",
+    ),
+    (
+        "spatial_database",
+        "scan",
+        "first:end",
+        "first + 1:end",
+        "violated RangesCoverTheWindow",
+    ),
+    (
+        "spatial_database",
+        "min_distance",
+        "dy * dy",
+        "dy",
+        "violated TreeMatchesFullScan",
+    ),
+    (
+        "spatial_database",
+        "locate",
+        "y < high",
+        "y <= high",
+        "violated PointsAreLocated",
+    ),
+    # Reachability is not guaranteed, and a write may be visible before a refresh.
+    ("vector_database", "Hnsw.max_degree", "2 * self.m", "self.m", "passed"),
+    (
+        "search",
+        "IndexWriter.write",
+        "[id] = text",
+        "[id] = text; self.refresh()",
+        "passed",
+    ),
+]
+
+
+@pytest.mark.parametrize(("chapter", "definition", "old", "new", "expected"), EDITS)
+def test_the_verdict_on_an_edit(chapter, definition, old, new, expected):
+    report = report_on(chapter, definition, old, new)
+    assert f"{report.outcome} {report.name}".strip() == expected, report
