@@ -387,6 +387,6 @@
     - slug: user_service
       name: User service
       stage: systems
-      needs: [cache, distributed_sql, message_queue]
+      needs: [cache, distributed_sql, message_queue, service_registry, gateway]
       claim: Assembling the book's components into one service exposes failures that none of them has alone
       line: Connect 31 servers, make their timeouts, health checks and connection pools agree, and go on call.

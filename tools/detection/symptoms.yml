@@ -177,7 +177,7 @@ storage/vector_database:
   naive.UntrainedCentroids: [recall_meets_its_target]
   naive.WithoutRing: [graph_searches_are_complete]
 dataflow/compute:
-  minimal_scenarios.KeepsLostOutput: [finishes]
+  minimal_scenarios.KeepsLostOutput: [JobFinishes]
   naive.IrrevocableAuthorization: [all_done]
   naive.NoReexecution: [all_done]
   naive.StaticAssignment: [AllJobsFinish]  # The straggler makes the job too late.
@@ -210,7 +210,7 @@ operations/edge:
   naive.OrdersByArrival: [the_newest_reading_wins]
   naive.SendsOnlyDeltas: [check_convergence]
 operations/gateway:
-  naive.DropsFractions: [within_limit]
+  naive.DropsFractions: [ClientsAreLimited]
   naive.FirstMatch: [the_longest_prefix_wins]
   naive.ResetsRoundRobin: [round_robin_survives_updates]
   naive.RoundsRetryAfter: [retry_after_is_exact]

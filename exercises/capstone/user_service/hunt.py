@@ -1,7 +1,11 @@
 """Design a chaos experiment.
 
-A colleague has removed the cache invalidation from the full system's relay, because
-the instance already does it. Alice signs up at 2 s, and Bob reads her profile at 2.6 s.
+A colleague has removed the cache invalidation from the relay, because the instance
+already does it, and keeps retrying if the cache does not reply. We test this on a
+smaller system, with the instances `u1` and `u2` and one of each other server, among
+them `gateway`, `cache`, `sql`, `shard`, `relay`, `log`, `index` and `mail`.
+
+Alice signs up at 2 s, and Bob reads her profile at 2.6 s.
 At `time` (3.0 to 3.2 s), she renames herself through `instance` (`"u1"` or `"u2"`).
 Bob reads again at 3.6 s, all links heal at 4 s, and he reads once more at 5 s.
 
@@ -25,7 +29,7 @@ from lessons.sim import script
 LEVEL = 3
 MINUTES = 30
 HINTS = [
-    "The instance retries a failed invalidation, but remembers it only in memory.",
+    "The instance remembers a failed invalidation only in memory.",
     "Even with the correct relay, Bob may read an old version for a while.",
 ]
 

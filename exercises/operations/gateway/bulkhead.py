@@ -127,12 +127,15 @@ def samples(attempt: type[Gateway], rng: Random) -> Iterator[Callable[[], None]]
             admitted = ahead < limit + waiting
             latency = 0.5 * (1 + ahead // limit)
             expected.append((STATUSES[path], latency) if admitted else (503, 0.0))
-        expect_equal(
-            run(type("Configured", (attempt,), settings), paths),
-            expected * 2,
-            given=f"{settings}, calls that take 0.5 s and return {STATUSES}, "
-            "and two bursts of requests for "
-            f"{' '.join(paths)}; each result is (status, seconds)",
-        )
+        results = run(type("Configured", (attempt,), settings), paths)
+        for number, result in enumerate(results):
+            burst, position = divmod(number, len(paths))
+            expect_equal(
+                result,
+                expected[position],
+                given=f"{settings}, calls that take 0.5 s and return {STATUSES}, "
+                f"and two bursts of requests for {' '.join(paths)}; the result is "
+                f"(status, seconds) for request {position + 1} of burst {burst + 1}",
+            )
 
     yield each_service_has_its_own_limit_and_queue

@@ -9,7 +9,7 @@ operator, and need not reply.
 - With `out=False`, the instance must be listed again after its next heartbeat.
 
 Use `self.disk.get(key, default)`, `self.disk.put(key, value)` and `self.disk.sync()`
-for durable state. Values must be immutable, such as booleans or tuples.
+for durable state.
 """
 
 from collections.abc import Callable, Iterator

@@ -11,12 +11,12 @@ from lessons.check import sweep
 from lessons.minimal import gateway as minimal
 from lessons.operations.gateway.study.checks import invariants
 from lessons.operations.gateway.study.minimal_scenarios import (
-    SWEEP,
     NoBreakers,
     NoBudget,
     faulty_shop,
     small_shop,
 )
+from lessons.operations.gateway.study.minimal_sweeps import FAULTS_SWEEP
 from lessons.operations.gateway.study.view import meters
 from lessons.sim import script
 
@@ -25,11 +25,11 @@ from lessons.sim import script
     "seeds", [range(10), pytest.param(range(10, 200), marks=pytest.mark.extended)]
 )
 def test_invariants_hold_under_faults(seeds: range) -> None:
-    assert not sweep(SWEEP, seeds).failures
+    assert not sweep(FAULTS_SWEEP, seeds).failures
 
 
 def test_sweep_detects_unlimited_retries() -> None:
-    naive = replace(SWEEP, build=partial(faulty_shop, design=NoBudget))
+    naive = replace(FAULTS_SWEEP, build=partial(faulty_shop, design=NoBudget))
     assert any(sweep(naive, [seed]).failures for seed in range(20))
 
 
@@ -77,7 +77,7 @@ def test_each_defence_has_its_effect() -> None:
     assert run(attempts=1)["errors"] == 3
     assert run(attempts=1, design=NoBreakers)["errors"] == 15
     assert run(utilization=1.5)["p99, ms"] == 747
-    assert run(utilization=1.5, rate_limit=20, burst=5)["p99, ms"] == 282
+    assert run(utilization=1.5, rate=20, burst=5)["p99, ms"] == 282
     burst = partial(run, "; 1.5 users burst 50", 3.0, utilization=0)
     assert burst()["calls"] == 53
     sim = small_shop(design=NoBudget, utilization=0)

@@ -12,6 +12,7 @@ from lessons.operations.service_registry import Registry
 from lessons.operations.service_registry.study import minimal_scenarios
 from lessons.operations.service_registry.study.checks.invariants import ListsConverge
 from lessons.operations.service_registry.study.checks.scenarios import scripted
+from lessons.operations.service_registry.study.minimal_sweeps import FAULTS_SWEEP
 from lessons.sim import Simulation, script
 
 
@@ -32,13 +33,12 @@ def two_crashes(actions: str = "", **settings: Any) -> Simulation:
 
 
 def test_the_invariants_hold_under_random_faults() -> None:
-    found = sweep(
-        minimal_scenarios.random_faults,
-        range(10),
-        until=150.0,
-        final_checks=[ListsConverge],
-    )
-    assert not found.failures
+    assert not sweep(FAULTS_SWEEP, range(10)).failures
+
+
+def test_a_design_that_fits_no_role_is_not_ignored() -> None:
+    with pytest.raises(TypeError, match="must extend"):
+        minimal_scenarios.cluster(Registry)
 
 
 @pytest.mark.parametrize(
@@ -49,7 +49,8 @@ def test_the_invariants_hold_under_random_faults() -> None:
     ],
 )
 def test_a_partition_evicts_nothing(design: type, invariant: str | None) -> None:
-    sim = minimal_scenarios.partitioned(design)
+    sim = minimal_scenarios.cluster(design)
+    sim.apply(script("20 isolate registry; 55 heal"))
     sim.run(100.0)
     assert violated(sim) == invariant
 

@@ -9,8 +9,7 @@ from lessons.capstone.user_service.assembly import Assembly
 from lessons.capstone.user_service.study.checks import naive
 from lessons.capstone.user_service.study.checks.scenarios import scripted
 from lessons.capstone.user_service.study.checks.workload import UserClient
-from lessons.capstone.user_service.study.production import goodput, production
-from lessons.check import variant
+from lessons.capstone.user_service.study.production import production
 from lessons.sim import Simulation
 from lessons.viz import Table, table
 from lessons.viz.draw import Figure, Plot, Series
@@ -33,7 +32,7 @@ LEFTOVERS = (
 )
 
 
-def time_to_success(design: type[Assembly], leftover: Leftover) -> float:
+def time_to_success(design: type[Assembly], leftover: Leftover) -> float | str:
     """Crash u1 during Alice's request, and time Bob's attempts to make the same one."""
     crash = 3.0 + leftover.crash_after
     story = f"2 alice create; 3 alice {leftover.request} u1; {crash} crash u1"
@@ -42,7 +41,9 @@ def time_to_success(design: type[Assembly], leftover: Leftover) -> float:
     bob = sim.node("bob")
     assert isinstance(bob, UserClient)
     ask = bob.ask_get if leftover.request.startswith("get") else bob.ask_rename
-    while sim.complete("bob", ask(to="u2")).status != 200 and sim.now < PATIENCE:
+    while sim.complete("bob", ask(to="u2")).status != 200:
+        if sim.now > crash + PATIENCE:
+            return f"over {PATIENCE:g}"
         sim.run(sim.now + 0.1)
     return round(sim.now - crash, 1)
 
@@ -61,17 +62,11 @@ def leftovers() -> Table:
     return table(rows, "Seconds until u2 can serve the same user", columns)
 
 
-def overloaded(design: type, instances: int = 2, rate: int = 30) -> Simulation:
+def overloaded(design: type) -> Simulation:
     """Run six seconds of reads that all miss the cache."""
-    sim = production(design=design, rate=rate, mix=("miss",), instances=instances)
+    sim = production(design=design, rate=30, mix=("miss",))
     sim.run(9.1)
     return sim
-
-
-def sustained_goodput(instances: int, pool_size: int) -> int:
-    """Return the goodput once 40 requests per second have filled the pools."""
-    sim = overloaded(variant(Assembly, pool_size=pool_size), instances, rate=40)
-    return round(sum(goodput(sim)[-3:]) / 3)
 
 
 def goodput_plot(runs: Mapping[str, Simulation], alt: str, caption: str) -> Figure:

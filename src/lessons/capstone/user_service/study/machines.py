@@ -126,12 +126,23 @@ class LimitListings:
 class OperatedGateway(MeteredGateway):
     """A gateway whose routes the person on call can change."""
 
+    def start(self) -> None:
+        super().start()
+        self.configured = self.table
+
     def on_limit_listings(self, operator: str, request: LimitListings) -> None:
         """Add or remove a more specific route, which has a rate limit."""
-        route = self.table.routes[0]
+        routes = self.configured.routes
+        route = self.configured.match(HttpRequest("GET", "/users"))
+        if route is None or not request.enabled:
+            self.replace(routes)
+            return
         limit = RateLimit("listings", LISTINGS_PER_SECOND, burst=LISTINGS_PER_SECOND)
-        limited = replace(route, path="/users", exact=True, limits=(limit,))
-        self.replace((route, limited) if request.enabled else (route,))
+        limited = replace(
+            route, path="/users", exact=True, limits=(*route.limits, limit)
+        )
+        others = [each for each in routes if each is not route or not each.exact]
+        self.replace((*others, limited))
 
 
 #: The class that is mixed into each class of the assembly.

@@ -145,8 +145,10 @@ def production(
     nodes = {name: (on_machine(kind), given) for name, (kind, given) in nodes.items()}
     nodes["admin"] = Founder, nodes["admin"][1]
     monitor = nodes["monitor"][1]
-    monitor["targets"] += (*Assembly.sql_servers, *Assembly.shards[0])
-    monitor["timeout"] = monitor["interval"] / 2
+    replicas = [name for shard in Assembly.shards for name in shard]
+    targets = (*monitor["targets"], *Assembly.sql_servers, *replicas)
+    monitor["targets"] = tuple(dict.fromkeys(targets))
+    monitor.setdefault("timeout", monitor["interval"] / 2)
     nodes |= run("visitors", Visitors, rate=rate, mix=mix)
     nodes |= run("crawler", Crawler) | run("you", OnCall)
     return simulation_of(nodes, seed, disk=DiskModel(sync=SYNC_TIME))

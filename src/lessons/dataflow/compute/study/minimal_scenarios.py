@@ -2,12 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
-from math import inf
 from random import Random
 from typing import Any
 
-from lessons.check import Counterexample, SimulationCheck, invariant, with_mixin
+from lessons.check import Counterexample, SimulationCheck, with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.dataflow.compute.study.checks.invariants import (
     CORE_INVARIANTS,
     AllJobsFinish,
@@ -22,7 +23,7 @@ from lessons.dataflow.compute.study.view import (
     map_bars,
 )
 from lessons.minimal.compute import Heartbeat, Master, Pairs, Worker
-from lessons.sim import Constant, Link, Nemesis, Simulation, State, Uniform, script
+from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
 
 BACKUP_AFTER = 1.4  # Seconds. A task normally takes one.
 
@@ -60,7 +61,7 @@ class RecordedMaster(Master):
         self.history: dict[int, AttemptBar] = {}
         self.accepted: tuple[str, ...] = ()
         # Each accepted reduce attempt: its task, its number and its part of the output.
-        self.commits: tuple[tuple[str, int, tuple[int, int]], ...] = ()
+        self.commits: tuple[tuple[str, int, Pairs], ...] = ()
         super().start()
 
     @property
@@ -97,12 +98,15 @@ class RecordedMaster(Master):
     def finish(self, worker: str, report: Heartbeat) -> None:
         self.extend_bar(worker)
         task = self.running[worker].task
-        start = len(self.output)
+        before = Counter(self.output)
         super().finish(worker, report)
-        if not report.missing:
+        added = tuple((Counter(self.output) - before).elements())
+        if task in self.splits:
+            if task in self.locations:
+                self.accepted += (task,)
+        elif added or task not in (*self.unfinished, *self.accepted):
             self.accepted += (task,)
-            if task not in self.splits:
-                self.commits += ((task, report.attempt, (start, len(self.output))),)
+            self.commits += ((task, report.attempt, added),)
 
     def abandon(self, worker: str) -> None:
         self.extend_bar(worker, abandoned=True)
@@ -125,14 +129,11 @@ class RecordedWorker(Worker):
         return tuple(sorted(self.map_outputs))
 
 
-@invariant("The 12 map tasks take at most 8 s, twice as long as the best schedule.")
-def NearOptimalMakespan(state: State) -> str | None:
-    """Check the opening scenario when its last map task finishes."""
-    for master in state.watching("accepted"):
-        if len(master.accepted) == 12:
-            seconds = end_of(map_bars(master.bars))
-            if seconds > 8:
-                return f"the tasks took {seconds:.0f} s, although 4 s is possible"
+def NearOptimalMakespan(sim: Simulation) -> str | None:
+    """The 12 map tasks take at most 8 s, twice as long as the best schedule."""
+    seconds = end_of(map_bars(sim.state["master"].bars))
+    if seconds > 8:
+        return f"the tasks took {seconds:.0f} s, although 4 s is possible"
     return None
 
 
@@ -164,13 +165,14 @@ def job(
         network: The behaviour of the links.
         **options: Further arguments for the master.
     """
+    if speculation:
+        options["backup_after"] = BACKUP_AFTER
     sim = Simulation(seed, network=network, invariants=CORE_INVARIANTS)
     sim.add(
         "master",
         with_mixin(design, RecordedMaster),
         splits=[VERSE[number % len(VERSE)] for number in range(maps)],
         reducers=reducers,
-        backup_after=BACKUP_AFTER if speculation else inf,
         **options,
     )
     for number, duration in enumerate(durations, 1):
@@ -181,18 +183,14 @@ def job(
 
 def slow_worker(design: type[Master] = Master, speculation: bool = False) -> Simulation:
     """Twelve map tasks run on four workers, of which w4 is six times slower."""
-    sim = job(design, (1, 1, 1, 6), maps=12, reducers=1, speculation=speculation)
-    sim.set_invariants((NearOptimalMakespan,))
-    return sim
+    return job(design, (1, 1, 1, 6), maps=12, reducers=1, speculation=speculation)
 
 
 def random_straggler(seed: int) -> Simulation:
     """Run twelve map tasks on four workers, one of which is up to six times slower."""
     rng = Random(seed)
     durations = rng.sample((1, 1, 1, rng.uniform(1, 6)), 4)
-    sim = job(Master, durations, maps=12, reducers=1, speculation=True, seed=seed)
-    sim.set_invariants((*CORE_INVARIANTS, NearOptimalMakespan))
-    return sim
+    return job(Master, durations, maps=12, reducers=1, speculation=True, seed=seed)
 
 
 def lost_output(design: type[Master] = Master) -> Simulation:
@@ -214,11 +212,32 @@ def random_faults(seed: int, design: type[Master] = Master) -> Simulation:
     return sim
 
 
-def finishes(sim: Simulation) -> str | None:
-    """Run on until the job has finished, for at most two simulated minutes."""
+def lost_workers(seed: int) -> Simulation:
+    """One of five workers restarts, and two crash for good, in any phase of the job.
+
+    Half of the runs have no backups, which would conceal a failure to recover.
+    """
+    rng = Random(seed)
+    sim = job(
+        Master,
+        rng.sample((0.5, 1, 1, 3, 4), 5),
+        maps=rng.randint(2, 4),
+        reducers=rng.randint(1, 3),
+        speculation=seed % 2 == 0,
+        seed=seed,
+        network=Link(Uniform(0.001, 0.2), loss=0.05, duplicate=0.1),
+    )
+    restarted, *crashed = rng.sample(("w1", "w2", "w3", "w4", "w5"), 3)
+    sim.at(rng.uniform(0.5, 6)).restart(restarted)
+    for worker in crashed:
+        sim.at(rng.uniform(0.5, 6)).crash(worker)
+    return sim
+
+
+def JobFinishes(sim: Simulation) -> str | None:
+    """After the last fault, the job finishes."""
     sim.run(sim.now + 0.1)
-    while AllJobsFinish(sim) and not sim.violation and sim.now < 120:
-        sim.run(sim.now + 2)
+    eventually(sim, lambda: not AllJobsFinish(sim), within=120, every=2)
     return str(sim.violation) if sim.violation else AllJobsFinish(sim)
 
 
@@ -228,7 +247,7 @@ SHOWN = (
         StaticShares,
         Master,
         "NearOptimalMakespan",
-        SimulationCheck(slow_worker, 18.2),
+        SimulationCheck(slow_worker, 18.2, NearOptimalMakespan),
         "The job waits for the slow worker to finish its share.",
         "Dean and Ghemawat 2004, section 3.5",
     ),

@@ -3,8 +3,9 @@
 from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
+from typing import Any
 
-from lessons.check import Succeeds, Sweep, with_mixin
+from lessons.check import with_mixin
 from lessons.minimal.gateway import (
     Gateway,
     HttpRequest,
@@ -13,8 +14,8 @@ from lessons.minimal.gateway import (
     Upstream,
 )
 from lessons.node import Lock, Node
-from lessons.operations.gateway.study.checks.common import LIMIT, within_limit
-from lessons.operations.gateway.study.checks.invariants import FINAL_CHECKS, INVARIANTS
+from lessons.operations.gateway.study.checks.common import LIMIT
+from lessons.operations.gateway.study.checks.invariants import INVARIANTS
 from lessons.operations.gateway.study.checks.workload import (
     SHOP,
     USERS,
@@ -68,17 +69,24 @@ class Users(ShopUsers):
     request_type = HttpRequest
 
 
-class ShowsBreakers(CountsCalls, Gateway):
-    """Mixin that records the states of the breakers in the trace."""
+class WatchedGateway(CountsCalls, Gateway):
+    """The gateway, with the fields that pictures and invariants read."""
 
     watched = ("breakers", *CountsCalls.watched)
+    in_progress = 0  # Requests.
+
+    async def on_http_request(self, client: str, request: HttpRequest) -> None:
+        self.in_progress += 1
+        await super().on_http_request(client, request)
+        self.in_progress -= 1
 
     @property
     def breakers(self) -> Mapping[str, str]:
         """The state of each server's breaker."""
         return {
             each.name: "probe in flight" if each.breaker.probing else each.breaker.state
-            for each in self.pools[SHOP]
+            for pool in self.pools.values()
+            for each in pool
         }
 
 
@@ -111,22 +119,21 @@ def small_shop(
     *,
     design: type[Gateway] = Gateway,
     utilization: float = 0.6,
-    attempts: int = 3,
-    rate_limit: float = 100,
-    burst: int = 100,
+    **settings: Any,
 ) -> Simulation:
-    """Build users, one gateway and four servers that each serve 10 calls a second."""
+    """Build users, one gateway and four servers that each serve 10 calls a second.
+
+    The settings are passed to the gateway.
+    """
     sim = Simulation(seed, network=Link(Constant(0.001)), invariants=INVARIANTS)
     rate = utilization * len(SERVERS) / SERVICE_TIME
     sim.add(USERS, Users, gateways=("g1",), rate=rate)
     sim.add(
         "g1",
-        with_mixin(design, ShowsBreakers),
+        with_mixin(design, WatchedGateway),
         routes={"/shop": SHOP},
         services={SHOP: SERVERS},
-        rate=rate_limit,
-        burst=burst,
-        attempts=attempts,
+        **settings,
     )
     sim.add(SERVERS, Server)
     return sim
@@ -134,7 +141,7 @@ def small_shop(
 
 def faulty_shop(seed: int, design: type[Gateway] = Gateway) -> Simulation:
     """Send 30 mixed requests in 4 s, with three broken servers and random faults."""
-    sim = small_shop(seed, design=design, utilization=0, rate_limit=LIMIT.rate, burst=3)
+    sim = small_shop(seed, design=design, utilization=0, rate=LIMIT.rate, burst=3)
     rng = sim.world.rng_for("requests")
     for server in SERVERS[:3]:
         sim.at(0.01).ask(server, "fail")
@@ -148,13 +155,3 @@ def faulty_shop(seed: int, design: type[Gateway] = Gateway) -> Simulation:
     faults = Nemesis(("crash", "pause", "partition"), every=0.8, duration=0.3)
     sim.inject_random_faults(faults, 4.0)
     return sim
-
-
-SWEEP = Sweep(
-    faulty_shop,
-    8.0,
-    (*FINAL_CHECKS, within_limit),
-    name="minimal",
-    aimed=True,
-    work=Succeeds("GET"),
-)

@@ -3,18 +3,14 @@
 from __future__ import annotations
 
 from collections import Counter
+from collections.abc import Mapping, Sequence
+from itertools import cycle
 from typing import Any
 
 from lessons.minimal import gateway as minimal
-from lessons.operations.gateway import (
-    HttpResponse,
-    LeastOutstanding,
-    PowerOfTwoChoices,
-    RandomChoice,
-)
-from lessons.operations.gateway.study.checks.naive import ShortestQueue
+from lessons.operations.gateway import HttpResponse
 from lessons.operations.gateway.study.checks.workload import REQUESTS, USERS
-from lessons.operations.gateway.study.experiments import percentile, supermarket
+from lessons.operations.gateway.study.experiments import percentile
 from lessons.trace import Changed, Invoked, Returned, Sent, Trace
 from lessons.viz import Style, figure
 from lessons.viz.draw import (
@@ -152,24 +148,16 @@ def calls_by_server(trace: Trace) -> Counter[str]:
     )
 
 
-def staleness(seed: int, requests: int = 5000) -> Picture:
-    """Plot p99 latency against the interval between load reports."""
+def plot_staleness(
+    ages: Sequence[float], lines: Mapping[str, Sequence[float]], blind: float
+) -> Picture:
+    """Plot p99 latency against the reports' interval. ``blind`` ignores the reports."""
     from matplotlib.figure import Figure
 
-    ages, results = (0.01, 0.1, 0.3, 1.0, 3.0), []
-    lines = {
-        "shortest queue": ShortestQueue,
-        "shortest, random ties": LeastOutstanding,
-        "two choices": PowerOfTwoChoices,
-    }
-    blind = round(percentile(supermarket(RandomChoice, seed, requests), 99), 1)
+    results = []
     fig = Figure(figsize=(7, 3.2), layout="constrained")
     axes = fig.subplots()
-    for (name, kind), marker, color in zip(lines.items(), "os^", TONES, strict=False):
-        slow = [
-            round(percentile(supermarket(kind, seed, requests, age=age), 99), 1)
-            for age in ages
-        ]
+    for (name, slow), marker, color in zip(lines.items(), cycle("os^"), cycle(TONES)):
         axes.loglog(ages, slow, marker=marker, color=color, label=name)
         results.append(f"{name}: {', '.join(map(str, slow))} s")
     axes.axhline(blind, color=TONES[7], linestyle="--", label="random")
@@ -181,6 +169,6 @@ def staleness(seed: int, requests: int = 5000) -> Picture:
     axes.legend()
     return figure(
         fig,
-        "The p99 latency with load reports every 0.01, 0.1, 0.3, 1 and 3 s. "
+        f"The p99 latency with load reports every {', '.join(map(str, ages))} s. "
         f"For {'; '.join(results)}.",
     )

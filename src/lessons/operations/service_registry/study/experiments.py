@@ -1,32 +1,13 @@
-"""Experiments: false evictions under message loss, and availability in a partition."""
+"""An experiment on availability in a partition."""
 
 from __future__ import annotations
-
-from random import Random
 
 from lessons.agreement.replicated_kv import KVClient, KVServer
 from lessons.node import Client, OutcomeUnknown, Rejected
 from lessons.operations.service_registry import Instance, Registry, RegistryClient
 from lessons.sim import Simulation
 
-HEARTBEATS_PER_HOUR = 360  # in an hour, one every 10 s
 NAMES = ("r1", "r2", "r3")
-
-
-def false_alarms(loss: float, missed: int, hours: int = 1000, seed: int = 1) -> float:
-    """Measure false evictions per hour, if ``missed`` lost heartbeats cause one."""
-    chance = Random(seed)
-    row = 0
-    alarms = 0
-    for _ in range(HEARTBEATS_PER_HOUR * hours):
-        row = row + 1 if chance.random() < loss else 0
-        alarms += row == missed
-    return alarms / hours
-
-
-def expected_alarms(loss: float, missed: int) -> float:
-    """Predict the same rate: one heartbeat arrives, and then ``missed`` are lost."""
-    return float(HEARTBEATS_PER_HOUR * (1 - loss) * loss**missed)
 
 
 class Newcomer(Client):

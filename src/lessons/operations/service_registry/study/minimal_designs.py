@@ -11,6 +11,10 @@ from lessons.operations.service_registry.study.minimal_scenarios import (
     TrustsSnapshots,
     cluster,
 )
+from lessons.operations.service_registry.study.minimal_sweeps import (
+    GUARANTEES,
+    SLOWNESS,
+)
 from lessons.sim import Simulation, script
 
 
@@ -26,11 +30,11 @@ def after_faults(faults: str, until: float) -> SimulationCheck:
     """Return a check that runs four instances through a script."""
 
     def build(design: type[Node]) -> Simulation:
-        sim = cluster(design, 4)
+        sim = cluster(design, 4, invariants=GUARANTEES)
         sim.apply(script(faults))
         return sim
 
-    return SimulationCheck(build, until, ListsConverge)
+    return SimulationCheck(build, until * SLOWNESS, ListsConverge)
 
 
 SHOWN = (

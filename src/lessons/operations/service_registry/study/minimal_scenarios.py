@@ -5,12 +5,13 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
+from lessons.check import with_mixin
 from lessons.minimal import service_registry as minimal
 from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.service_registry.study.checks.common import STEADY, shops
 from lessons.operations.service_registry.study.checks.invariants import INVARIANTS
 from lessons.operations.service_registry.study.checks.workload import Buy, Sold
-from lessons.sim import Link, Nemesis, Simulation, Uniform
+from lessons.sim import Link, Simulation
 
 
 class PlainRegistry(minimal.Registry):
@@ -26,15 +27,16 @@ class PlainRegistry(minimal.Registry):
 
     def on_register(self, sender: str, request: minimal.Register) -> None:
         self.withdrawn.discard(sender)
+        self.last_heard[sender] = self.monotonic
         super().on_register(sender, request)
+
+    def on_renew(self, sender: str, request: minimal.Renew) -> None:
+        self.last_heard[sender] = self.monotonic
+        super().on_renew(sender, request)
 
     def on_deregister(self, sender: str, request: minimal.Deregister) -> None:
         self.withdrawn.add(sender)
         super().on_deregister(sender, request)
-
-    def evict_expired(self) -> None:
-        self.last_heard |= self.renewed_at
-        super().evict_expired()
 
     @property
     def listed(self) -> tuple[str, ...]:
@@ -68,17 +70,36 @@ class Shop(minimal.Instance):
             self.reply(Sold())
 
     def healthy(self) -> bool:
-        return self.has_database
+        return self.has_database and super().healthy()
 
     def ask_toggle_database(self) -> None:
         """Lose the connection to the database, or regain it."""
         self.has_database = not self.has_database
 
 
-class Gateway(minimal.DiscoveryClient):
-    """Sends a request every ``pause`` seconds. ``lost`` counts those that fail."""
+class ShowsCache(minimal.DiscoveryClient):
+    """The minimal client, with the fields that pictures and invariants read."""
 
     watched = ("listed", "lost")
+    lost = 0
+
+    @property
+    def listed(self) -> tuple[str, ...]:
+        """The cached addresses."""
+        return tuple(self.lookup())
+
+
+def watched(design: type[Node]) -> type[Node]:
+    """Return a node's class, with the fields that pictures and invariants read."""
+    if issubclass(design, minimal.Registry):
+        return with_mixin(design, PlainRegistry)
+    if issubclass(design, minimal.DiscoveryClient):
+        return with_mixin(design, ShowsCache)
+    return design
+
+
+class Gateway(ShowsCache):
+    """Sends a request every ``pause`` seconds. ``lost`` counts those that fail."""
 
     def __init__(self, registry: str, pause: float) -> None:
         super().__init__(registry)
@@ -86,11 +107,6 @@ class Gateway(minimal.DiscoveryClient):
         self.served = 0
         self.served_by_retry = 0
         self.lost = 0
-
-    @property
-    def listed(self) -> tuple[str, ...]:
-        """The cached addresses."""
-        return tuple(self.lookup())
 
     async def session(self) -> None:
         self.spawn(self.send_requests())
@@ -169,6 +185,8 @@ def cluster(
     invariants: Iterable[Any] = INVARIANTS,
 ) -> Simulation:
     """Build a registry, instances and a gateway. ``design`` replaces one of them."""
+    if not issubclass(design, PlainRegistry | Shop | Gateway):
+        raise TypeError(f"{design.__name__} must extend PlainRegistry, Shop or Gateway")
 
     def chosen(default: type[Node]) -> type[Node]:
         return design if issubclass(design, default) else default
@@ -177,24 +195,4 @@ def cluster(
     sim.add("registry", design if issubclass(design, PlainRegistry) else Registry)
     sim.add(shops(instances), chosen(Shop), registry="registry")
     sim.add("gateway", chosen(Gateway), registry="registry", pause=pause)
-    return sim
-
-
-def partitioned(
-    design: type[Node] = Registry, duration: float = 35.0, **options: Any
-) -> Simulation:
-    """Cut the links between the registry and six instances at 20 s."""
-    sim = cluster(design, **options)
-    for name in shops(6):
-        sim.at(20.0).cut(name, "registry")
-    sim.at(20.0 + duration).heal()
-    return sim
-
-
-def random_faults(seed: int, design: type[Node] = Registry) -> Simulation:
-    """Build four instances, with random faults in the first 60 seconds."""
-    network = Link(Uniform(0.005, 0.05), loss=0.02)
-    sim = cluster(design, 4, seed=seed, pause=200.0, network=network)
-    faults = Nemesis(("crash", "pause", "partition"), every=10.0, duration=40.0)
-    sim.inject_random_faults(faults, until=60.0)
     return sim

@@ -5,7 +5,7 @@ from __future__ import annotations
 import re
 from typing import Any
 
-from lessons.operations.service_registry.study.checks.invariants import LEASE
+from lessons.minimal.service_registry import TTL
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -35,13 +35,13 @@ def draw_registry(moment: Moment, node: Any, names: list[str], narrow: bool) -> 
         elif ages is None:
             rows.append([Text(name), Text("listed", tone="ok")])
         else:
-            left = max(0, LEASE - ages[name])
-            tone = "ok" if left > LEASE / 2 else "pending"
+            left = max(0, TTL - ages[name])
+            tone = "ok" if left > TTL / 2 else "pending"
             text = "" if narrow else f"{ages[name]} s ago"
-            rows.append([Text(name), Bar(left, LEASE, text, tone=tone, width=64)])
+            rows.append([Text(name), Bar(left, TTL, text, tone=tone, width=64)])
     content: list[Content] = [Grid(rows, gap=4)]
     if ages:
-        silent = sum(age >= LEASE / 2 for age in ages.values())
+        silent = sum(age >= TTL / 2 for age in ages.values())
         content.append(Text(f"{silent} of {len(ages)} silent", tone="muted"))
     if node.mode != "ready":
         content.append(Chip(node.mode, tone="pending"))

@@ -6,12 +6,7 @@ from collections.abc import Mapping
 from dataclasses import replace
 from typing import Any
 
-from lessons.capstone.user_service import (
-    CachedUsers,
-    SessionPool,
-    UserRepository,
-    UserServiceConfig,
-)
+from lessons.capstone.user_service import UserServiceConfig
 from lessons.capstone.user_service.assembly import Assembly, Servers, run
 from lessons.capstone.user_service.study.checks.workload import QUICK, Administrator
 from lessons.sim import Constant, Link, Simulation
@@ -40,11 +35,12 @@ def assemble(
 
     assembly: Assembly = chosen(Assembly)()
     vars(assembly).update(layout or {})
+    config = assembly.config()
     config = replace(
-        assembly.config(),
-        pool_class=chosen(SessionPool),
-        repository_class=chosen(UserRepository),
-        cache_class=chosen(CachedUsers),
+        config,
+        pool_class=chosen(config.pool_class),
+        repository_class=chosen(config.repository_class),
+        cache_class=chosen(config.cache_class),
     )
     config = replace(config, **changes)
     nodes: Servers = {}

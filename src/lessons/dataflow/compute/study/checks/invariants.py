@@ -40,8 +40,9 @@ class MatchesSequentialRun(NodeInvariant):
         for text, pairs in job_state(self.world, state).word_counts():
             counts = sorted(Counter(text.split()).items())
             if sorted(pairs) != counts:
+                found = f"{len(pairs)} counts for {len(counts)} words"
                 wrong = sorted(pair for pair in pairs if pair not in counts)
-                return f"{len(pairs)} counts for {len(counts)} words; wrong: {wrong}"
+                return f"{found}; wrong: {wrong}" if wrong else found
         return None
 
 
@@ -149,7 +150,7 @@ class OutcomeIsFinal(NodeInvariant):
 
 
 def AllJobsFinish(sim: Simulation) -> str | None:
-    """Check liveness at the end of a run: no result is missing."""
+    """Every job finishes."""
     return "; ".join(job_state(sim.world, sim.state).unfinished()) or None
 
 

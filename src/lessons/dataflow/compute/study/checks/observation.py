@@ -77,8 +77,8 @@ class MinimalJob:
 
     def outcomes(self) -> Iterator[tuple[int, Outcomes]]:
         """Yield the part of the output that each reduce task has contributed."""
-        result = self.master.result
-        ended = {task: result[slice(*span)] for task, _, span in self.master.commits}
+        result = set(self.master.result)
+        ended = {task: result & set(pairs) for task, _, pairs in self.master.commits}
         yield 0, ended | dict.fromkeys(self.master.remaining)
 
     def reported(self) -> Outcomes:

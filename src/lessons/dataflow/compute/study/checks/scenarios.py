@@ -32,7 +32,9 @@ from lessons.dataflow.compute.study.checks.workload import (
     word_count,
 )
 from lessons.dataflow.compute.study.minimal_scenarios import (
-    finishes,
+    JobFinishes,
+    NearOptimalMakespan,
+    lost_workers,
     random_faults,
     random_straggler,
 )
@@ -263,10 +265,14 @@ SWEEPS = {
     "resource_usage": Sweep(
         metered_trial, TRIAL, (all_done, UsageIsAccurate), aimed=True
     ),
-    "minimal": Sweep(random_faults, 6.0, finishes, name="minimal", aimed=True),
+    "minimal": Sweep(random_faults, 6.0, JobFinishes, name="minimal", aimed=True),
+    "minimal_losses": Sweep(lost_workers, 6.0, JobFinishes),
     "attempts": Sweep(failing_attempts, 2 * TRIAL + 4.0, work=Changes("left")),
     # Without faults, a job also has to finish in good time.
     "straggler": Sweep(straggler, 9.0, AllJobsFinish),
-    "minimal_straggler": Sweep(random_straggler, 6.0, finishes),
+    "minimal_straggler": Sweep(
+        random_straggler, 6.0, (JobFinishes, NearOptimalMakespan)
+    ),
     "mixed_sizes": Sweep(mixed_sizes, 9.5, AllJobsFinish),
 }
+LISTING_SWEEPS = {"minimal": 50, "minimal_losses": 150, "minimal_straggler": 5}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from lessons.check import invariant
 from lessons.operations.gateway import (
     RateLimit,
 )
@@ -18,8 +19,9 @@ from lessons.sim import Simulation
 LIMIT = RateLimit(SHOP, rate=5, burst=3)
 
 
-def within_limit(sim: Simulation) -> str | None:
-    """Check that no gateway admitted more requests than its bucket allows."""
+@invariant("A gateway admits no more requests than its bucket allows.")
+def ClientsAreLimited(sim: Simulation) -> str | None:
+    """Count the first calls between one restart of a gateway and the next."""
     passed = (
         sorted(calls[0].time for calls in life.values() if calls)
         for life in incarnations(sim)

@@ -21,7 +21,6 @@ from lessons.operations.gateway import (
     RateLimiter,
     Route,
     RouteTable,
-    Upstream,
 )
 from lessons.operations.gateway.study.checks.workload import ShopServer
 from lessons.operations.gateway.study.experiments import (
@@ -66,15 +65,17 @@ def largest_burst(times: Iterable[float], rate: float) -> float:
 
 def RateWithinBound(kind: type[RateLimiter]) -> str | None:
     """At most burst + rate * T requests pass, and a busy client gets the full rate."""
-    limiter = kind(10, 5)
-    passed = [0.09 * step for step in range(1000) if not limiter.take(0.09 * step)]
-    if (burst := largest_burst(passed, 10)) > 5 + ROUNDING:
-        return f"a burst of {burst:.1f} passes, and 5 are allowed"
-    return (
-        f"{len(passed) / 90:.1f} pass a second, and 10 should"
-        if len(passed) < 0.99 * 900
-        else None
-    )
+    rate = 10
+    burst = 5
+    # A request every 90 ms earns only a fraction of a token.
+    times = [0.09 * step for step in range(1000)]
+    limiter = kind(rate, burst)
+    passed = [time for time in times if not limiter.take(time)]
+    if (largest := largest_burst(passed, rate)) > burst + ROUNDING:
+        return f"a burst of {largest:.1f} passes, and {burst} are allowed"
+    if (achieved := len(passed) / times[-1]) < 0.99 * rate:
+        return f"{achieved:.1f} pass a second, and {rate} should"
+    return None
 
 
 def RetryAfterIsExact(kind: type[RateLimiter]) -> str | None:
@@ -202,14 +203,10 @@ def OnlyIdempotentRetried(state: State) -> str | None:
 
 def PermitsReleased(sim: Simulation) -> str | None:
     """After all requests finish, no permit or outstanding count is still held."""
-    for node in (sim.node(state.name) for state in sim.state.values() if state.up):
-        servers: list[Upstream | minimal.Upstream] = []
-        if isinstance(node, Gateway):
-            if node.active:
-                return f"{node.name} still has {node.active} active requests"
-            servers += [each for pool in node.pools.values() for each in pool.servers]
-        elif isinstance(node, minimal.Gateway):
-            servers += [each for pool in node.pools.values() for each in pool]
+    for node in gateways_of(sim):
+        if node.active:
+            return f"{node.name} still has {node.active} active requests"
+        servers = [each for pool in node.pools.values() for each in pool.servers]
         if any(each.outstanding or each.breaker.probing for each in servers):
             return f"{node.name} still holds a permit or counts an outstanding call"
     return None

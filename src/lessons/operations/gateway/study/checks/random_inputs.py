@@ -18,15 +18,16 @@ from lessons.operations.gateway import (
 from lessons.operations.gateway.study.experiments import upstreams
 
 
-def _path(rng: Random) -> str:
+def random_path(rng: Random) -> str:
+    """Return a short path, in which one segment may be a prefix of another."""
     return "".join(rng.choices(("/a", "/ab", "/b"), k=rng.randint(1, 3)))
 
 
 def the_longest_prefix_wins(rng: Random) -> CheckResult:
     """A request takes the route that matches most of its whole path segments."""
-    prefixes = list(dict.fromkeys(_path(rng) for _ in range(5)))
+    prefixes = list(dict.fromkeys(random_path(rng) for _ in range(5)))
     table = RouteTable([Route(prefix, "shop") for prefix in prefixes])
-    for path in (_path(rng) for _ in range(10)):
+    for path in (random_path(rng) for _ in range(10)):
         matching = [each for each in prefixes if f"{path}/".startswith(f"{each}/")]
         route = table.match(HttpRequest("GET", path))
         found = route.prefix if route else None

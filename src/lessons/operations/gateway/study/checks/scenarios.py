@@ -22,8 +22,8 @@ from lessons.operations.gateway import (
     ServicePolicy,
     WeightedRoundRobin,
 )
-from lessons.operations.gateway.study import minimal_scenarios
-from lessons.operations.gateway.study.checks.common import LIMIT, within_limit
+from lessons.operations.gateway.study import minimal_sweeps
+from lessons.operations.gateway.study.checks.common import LIMIT, ClientsAreLimited
 from lessons.operations.gateway.study.checks.invariants import (
     FINAL_CHECKS,
     INVARIANTS,
@@ -214,11 +214,14 @@ SWEEPS = {
     "shop": Sweep(
         trial,
         TRIAL + 2.0,
-        (*FINAL_CHECKS, within_limit, serves_again),
+        (*FINAL_CHECKS, ClientsAreLimited, serves_again),
         name="shop",
         aimed=True,
     ),
-    "minimal": minimal_scenarios.SWEEP,
+    "minimal": minimal_sweeps.FAULTS_SWEEP,
+    "minimal_errors": minimal_sweeps.ERRORS_SWEEP,
+    "minimal_inputs": minimal_sweeps.INPUT_SWEEP,
     "broken_server": Sweep(broken_server, 4.0, NoBlackHole, work=Succeeds("GET")),
     "inputs": INPUT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal_inputs": 100, "minimal": 60, "minimal_errors": 10}

@@ -152,7 +152,7 @@ def run_traffic(
         design=with_mixin(design, RecordsCalls),
         utilization=0,
         attempts=attempts,
-        rate_limit=limit,
+        rate=limit,
         burst=BURST,
     )
     sim.continue_after_violations()

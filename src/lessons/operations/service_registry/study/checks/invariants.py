@@ -7,6 +7,7 @@ from math import inf
 from typing import TYPE_CHECKING, Any, cast
 
 from lessons.check import invariant
+from lessons.minimal import service_registry as minimal
 from lessons.operations.service_registry import Catalog, Registry
 from lessons.operations.service_registry.catalog import apply_events
 from lessons.operations.service_registry.instance import decode_instance
@@ -16,7 +17,7 @@ if TYPE_CHECKING:
     from lessons.sim import Simulation, State
     from lessons.sim.world import World
 
-LEASE = 30.0  # Seconds, in all scenarios of this chapter.
+LEASE = 30.0  # Seconds, in all scenarios of the full package.
 THRESHOLD = 0.15
 
 
@@ -27,6 +28,18 @@ def running(world: World, name: str) -> object:
 
 
 # These functions let one definition judge both the package and the minimal module.
+
+
+def lease_of(registry: object) -> float:
+    """Return the seconds for which a registry's leases last."""
+    return LEASE if isinstance(registry, Registry) else minimal.TTL
+
+
+def may_evict(registry: object, total: int, count: int) -> bool:
+    """Return whether ``count`` of ``total`` instances are within the threshold."""
+    if isinstance(registry, Registry):
+        return count <= max(1.0, THRESHOLD * total)
+    return minimal.within_threshold(total, count)
 
 
 def last_renewal(registry: Any, id: str) -> float:
@@ -102,7 +115,7 @@ class NoEarlyEviction(EvictionInvariant):
     ) -> str | None:
         for id in evicted:
             age = registry.monotonic - last_renewal(registry, id)
-            if age < LEASE:
+            if age < lease_of(registry):
                 return f"{registry.name} evicts {id}, which renewed {age:.1f} s ago"
         return None
 
@@ -131,10 +144,11 @@ class EvictionsAreBounded(EvictionInvariant):
         if not count:
             return None
         now = registry.monotonic
-        recent = [at for at in self.evicted_at.get(registry, []) if now - at < LEASE]
+        lease = lease_of(registry)
+        recent = [at for at in self.evicted_at.get(registry, []) if now - at < lease]
         self.evicted_at[registry] = recent + [now] * count
         total = len(in_service) + len(recent)
-        if len(recent) + count > max(1.0, THRESHOLD * total):
+        if not may_evict(registry, total, len(recent) + count):
             return f"{registry.name} has evicted {len(recent) + count} of {total}"
         return None
 
@@ -192,16 +206,16 @@ def SilentInstancesLeave(state: State) -> str | None:
 INVARIANTS = (NoEarlyEviction, EvictionsAreBounded, WatchHasNoGaps, CacheNeverEmpty)
 
 
-@invariant(
-    "After the last fault, every list eventually has exactly the live instances, "
-    "unless enough have failed to trigger self-preservation."
-)
 def ListsConverge(sim: Simulation) -> Iterator[str]:
-    """Use it only in runs whose permanent failures stay within the threshold."""
+    """After the last fault, every list has exactly the live instances.
+
+    Use it only in runs whose permanent failures do not trigger self-preservation.
+    """
     live = sorted(
         node.name
         for node in sim.state.values()
         if node.up and node.name.startswith("shop-")
+        if "has_database" not in node or node.has_database
     )
     for each in sim.state.watching("listed"):
         node = sim.node(each.name)

@@ -1,0 +1,120 @@
+"""Random runs of the minimal registry, judged by the listing's own settings."""
+
+from collections.abc import Iterator
+from random import Random
+from typing import Any
+
+from lessons.check import Sweep, invariant
+from lessons.check.sweeps.liveness import eventually
+from lessons.minimal.service_registry import (
+    HEARTBEAT_INTERVAL,
+    LONG_POLL,
+    TTL,
+    Changes,
+    Watch,
+)
+from lessons.operations.service_registry.study.checks import invariants
+from lessons.operations.service_registry.study.checks.common import shops
+from lessons.operations.service_registry.study.minimal_scenarios import (
+    PlainRegistry,
+    Registry,
+    cluster,
+)
+from lessons.sim import Link, Nemesis, Simulation, State, Uniform
+from lessons.sim.world import World
+
+#: How many times longer we wait for progress, if the listing's timers are lengthened.
+SLOWNESS = min(10, max(1, TTL / 30, HEARTBEAT_INTERVAL / 10, LONG_POLL / 10))
+LOSSY = Link(Uniform(0.005, 0.05), loss=0.02, duplicate=0.05)
+
+
+@invariant("A restart of the registry does not empty a cache.")
+class CacheNeverEmpty(invariants.CacheNeverEmpty):
+    """Excuses a cache that follows a log from which instances have been removed."""
+
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
+        self.ever_listed: dict[object, set[str]] = {}
+        self.logs_with_removals: set[int] = set()
+
+    def __call__(self, state: State) -> str | None:
+        registry: Any = invariants.running(self.world, "registry")
+        gateway: Any = invariants.running(self.world, "gateway")
+        for each in state.watching("mode"):
+            ever_listed = self.ever_listed.setdefault(registry, set())
+            ever_listed.update(each.listed)
+            if len(each.listed) < len(ever_listed):
+                self.logs_with_removals.add(registry.log)
+        if gateway and gateway.log in self.logs_with_removals:
+            self.had_instances.discard(gateway)
+        return super().__call__(state)
+
+
+GUARANTEES = (invariants.NoEarlyEviction, invariants.WatchHasNoGaps, CacheNeverEmpty)
+
+
+@invariant("A watch gets every change after its revision, or else a snapshot.")
+def RepliesAreComplete(sim: Simulation) -> Iterator[str]:
+    """Try every revision, because a client is rarely at the edge of the history."""
+    for each in sim.state.watching("mode"):
+        registry: Any = sim.node(each.name)
+        for revision in range(registry.revision):
+            reply = registry.since(Watch(registry.log, revision))
+            if isinstance(reply, Changes):
+                sent = {change.revision for change in reply.changes}
+                if missing := set(range(revision + 1, registry.revision + 1)) - sent:
+                    yield f"a client at revision {revision} misses {sorted(missing)}"
+
+
+def ListsConverge(sim: Simulation) -> Iterator[str]:
+    """After the last fault, every list has exactly the healthy instances."""
+    differences = invariants.ListsConverge
+    eventually(sim, lambda: not any(differences(sim)), 200 * SLOWNESS, every=5)
+    return differences(sim)
+
+
+def CrashedInstancesLeave(sim: Simulation) -> Iterator[str]:
+    """Instances that crash one at a time are removed from every list."""
+    for name in shops(2):
+        sim.faults.crash(name)
+        yield from ListsConverge(sim)
+
+
+def random_faults(seed: int) -> Simulation:
+    """Four instances and a self-preserving registry suffer faults for 60 seconds."""
+    rules = (*GUARANTEES, invariants.EvictionsAreBounded)
+    sim = cluster(Registry, 4, seed=seed, pause=200.0, network=LOSSY, invariants=rules)
+    faults = Nemesis(("crash", "pause", "partition"), every=10.0, duration=40.0)
+    sim.inject_random_faults(faults, until=60.0)
+    return sim
+
+
+def churn(seed: int) -> Simulation:
+    """Instances come and go under plain leases, and the gateway falls behind.
+
+    With an odd seed, the registry restarts twice while heartbeats are being lost.
+    """
+    rng = Random(seed)
+    sim = cluster(
+        PlainRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=GUARANTEES
+    )
+    crashed, _, *unsteady = rng.sample(shops(6), 6)
+    sim.at(rng.uniform(10, 70)).crash(crashed)
+    for name in rng.choices(unsteady, k=rng.randint(4, 16)):
+        sim.at(rng.uniform(10, 70)).ask(name, "toggle_database")
+    start = rng.uniform(10, 40)
+    if seed % 2:
+        sim.at(start).partition(["registry", "gateway"], shops(6))
+        sim.at(start + 1).restart("registry")
+        sim.at(start + 13).restart("registry")
+        sim.at(start + 25).heal()
+    else:
+        sim.at(start).isolate("gateway")
+        sim.at(70).heal()
+    return sim
+
+
+FAULTS_SWEEP = Sweep(
+    random_faults, 100.0, (ListsConverge, CrashedInstancesLeave), aimed=True
+)
+CHURN_SWEEP = Sweep(churn, 75.0, (RepliesAreComplete, ListsConverge))

@@ -1,0 +1,28 @@
+"""The chapter's checks and scenarios follow a reader's edit of the listing."""
+
+import pytest
+
+from tests.edits import report_on
+
+pytestmark = pytest.mark.extended
+
+
+@pytest.mark.parametrize(
+    ("definition", "old", "new", "verdict"),
+    [
+        ("Master", "== heartbeat.attempt", ">= heartbeat.attempt", "violated"),
+        ("Master", "self.forget_output(report.missing)", "pass", "stalled JobFinishes"),
+        ("Worker", "(self.duration)", "(2 * self.duration)", "stalled NearOptimal"),
+        (
+            "Master",
+            "+= report.output",
+            "= sorted([*self.output, *report.output])",
+            "passed",
+        ),
+    ],
+)
+def test_the_verdict_on_an_edit(
+    definition: str, old: str, new: str, verdict: str
+) -> None:
+    report = report_on("compute", definition, old, new)
+    assert f"{report.outcome} {report.name}".startswith(verdict), report

@@ -1,0 +1,39 @@
+"""The chapter's checks and scenarios follow a reader's edit of the listing."""
+
+from importlib import import_module
+
+import pytest
+
+from tests.edits import edited, report_on
+
+pytestmark = pytest.mark.extended
+
+
+@pytest.mark.parametrize(
+    ("definition", "old", "new", "verdict"),
+    [
+        ("find_service", 'path.rpartition("/")[0]', "path[:-1]", "violated Longest"),
+        ("TokenBucket", "tokens -= 1", "tokens -= 0", "violated RateWithinBound"),
+        ("CircuitBreaker", "permit != self.generation", "False", "violated Probes"),
+        ("Gateway", "outstanding -= 1", "outstanding -= 0", "violated Permits"),
+        ("TokenBucket", "tokens -= 1", "tokens -= 2", "stalled FullRate"),
+        ("CircuitBreaker", '"closed" if ok else ', "", "stalled Breakers"),
+        ("two_choices", " < ", " > ", "stalled Busy"),
+        ("Gateway", "timeout == ATTEMPT_TIMEOUT", "True", "stalled OnlyFailing"),
+        ("Gateway", "HttpResponse(404)", "HttpResponse(200)", "stalled ServesAgain"),
+        ("CircuitBreaker", "int = 3", "int = 5", "passed"),
+    ],
+)
+def test_the_verdict_on_an_edit(
+    definition: str, old: str, new: str, verdict: str
+) -> None:
+    report = report_on("gateway", definition, old, new)
+    assert f"{report.outcome} {report.name}".startswith(verdict), report
+
+
+def test_a_scenario_keeps_the_listings_defaults() -> None:
+    with edited("gateway", "Gateway", "attempts: int = 3", "attempts: int = 2"):
+        scenarios = import_module("lessons.operations.gateway.study.minimal_scenarios")
+        sim = scenarios.small_shop()
+        sim.run(0.01)
+        assert sim.node("g1").attempts == 2
