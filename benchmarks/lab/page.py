@@ -83,7 +83,7 @@ def opened() -> Iterator[Callable[[str], Page]]:
 
         def visit(name: str) -> Page:
             lab = find(name)
-            page.goto(f"{address}/notebooks/{chapter_of(lab)}.html")
+            page.goto(f"{address}/notebooks/{chapter_of(lab.name)}.html")
             page.evaluate(START, lab.id)
             return page
 

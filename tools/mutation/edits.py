@@ -173,7 +173,7 @@ def _visit(edit: Edit) -> str:
             visit["unmarked"][number] = visit["shown"][-1]
     for reply in _solutions(edit.chapter):
         visit["shown"][-1] = crc32(json.dumps(reply).encode(), visit["shown"][-1])
-        if error := reply.get("error"):
+        if error := reply.get("error", {}):
             line = error["where"] if EDITED in error["where"] else ""
             kind = _kind(error.get("advice", line))
             visit["errors"].append(

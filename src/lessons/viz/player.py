@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any
+from typing import TYPE_CHECKING, Any, Literal
 
 from lessons.viz import widget
 from lessons.viz.alt_text import alt_text, counted, cut_in_the_middle, verdict_of
@@ -13,7 +13,7 @@ from lessons.viz.draw import Scene
 from lessons.viz.draw.render import to_svg
 from lessons.viz.html_helpers import STILL_NOTE, escape, folded, image, script_data
 from lessons.viz.player_data import Mark, PlayerData, Prediction
-from lessons.viz.retelling import retold
+from lessons.viz.retelling import retold, story
 from lessons.viz.spacetime_svg import picture
 from lessons.viz.style import Style
 
@@ -169,7 +169,7 @@ def play(
     caption: str = "",
     id: str = "",
     style: Style | None = None,
-    marks: Sequence[Mark] = (),
+    marks: Sequence[Mark] | Literal["auto"] = (),
     predict: Sequence[Prediction] = (),
     layout: Sequence[str | Scene] | None = None,
     pair: tuple[int, int] | None = None,
@@ -186,7 +186,7 @@ def play(
             event count and verdict.
         id: A slug that is unique on the page. By default, it is derived from the title.
         style: How to show nodes and messages.
-        marks: Annotations on events.
+        marks: Annotations on events, or "auto" to caption the faults and results.
         predict: Questions to ask before events are shown.
         layout: The panels in display order: names from ``PANELS``, or scenes. By
             default, all named panels.
@@ -200,13 +200,12 @@ def play(
     first = next(iter(labelled.values()), None)
     if first is not None:
         title = title or first.title or f"Run of seed {first.seed}"
-        caption = (
-            caption or f"{counted(len(first.events), 'event')}; {verdict_of(first)}."
-        )
+        caption = caption or f"{counted(len(first), 'event')}; {verdict_of(first)}."
     style = style or Style()
     if any(trace.edited for trace in labelled.values()):
         plain = PlayerData(title, caption, labelled, id, pair=pair, opening=opening)
         return Player(retold(plain, style, layout))
+    marks = story(labelled.values(), style) if marks == "auto" else marks
     data = PlayerData(
         title, caption, labelled, id, layout, style, marks, predict, pair, opening
     )

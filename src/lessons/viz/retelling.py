@@ -13,7 +13,7 @@ from lessons.viz.player_data import Mark, PlayerData
 from lessons.viz.style import Style
 
 if TYPE_CHECKING:
-    from collections.abc import Sequence
+    from collections.abc import Iterable, Sequence
 
     from lessons.trace import Trace
     from lessons.viz.draw import Scene
@@ -39,6 +39,19 @@ def steps(trace: Trace, style: Style) -> list[Mark]:
     return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
 
 
+def story(traces: Iterable[Trace], style: Style) -> list[Mark]:
+    """Caption the steps of each run, its violation if there is one, and its end."""
+    marks = []
+    for run, trace in enumerate(traces):
+        marks += [replace(mark, run=run) for mark in steps(trace, style)]
+        if broken := trace.violation:
+            text = f"{broken.invariant} is violated: {broken.reason}"
+            marks.append(Mark(broken.index, text, run))
+        if trace.events and not isinstance(trace[-1], Violated):
+            marks.append(Mark(len(trace) - 1, "The run ends.", run))
+    return marks
+
+
 def retold(
     data: PlayerData, style: Style, layout: Sequence[str | Scene] | None
 ) -> PlayerData:
@@ -53,16 +66,11 @@ def retold(
 
 
 def _narrated(data: PlayerData) -> PlayerData:
-    marks: list[Mark] = []
+    marks = story(data.traces, data.style)
     verdicts = []
     violation = None
     for run, (label, trace) in enumerate(data.runs.items()):
-        marks += [replace(mark, run=run) for mark in steps(trace, data.style)]
-        if not isinstance(trace[-1], Violated):
-            marks.append(Mark(len(trace) - 1, "The run ends.", run))
         if broken := trace.violation:
-            text = f"{broken.invariant} is violated: {broken.reason}"
-            marks.append(Mark(broken.index, text, run))
             # The last run wins, because a comparison starts with its naive design.
             violation = (run, broken.index)
         where = f"In the run “{label}”" if len(data.runs) > 1 else "In this run"
