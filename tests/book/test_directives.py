@@ -13,6 +13,7 @@ import pytest
 from lesson_book import mark_code
 from sphinx.application import Sphinx
 from sphinx.errors import ConfigError
+from sphinx.util.docutils import docutils_namespace
 
 from lessons.lab import chapters
 from tests.book.visits import LAPTOP
@@ -31,17 +32,18 @@ def build(folder: Path, text: str) -> tuple[str, str]:
     settings = {"extensions": ["myst_parser", "lesson_book"], "html_theme": "basic"}
     settings["templates_path"] = [str(ROOT / "book" / "_templates")]
     settings["html_sidebars"] = {"**": ["version-and-licence.html"]}
-    app = Sphinx(
-        folder,
-        None,
-        folder / "out",
-        folder / "trees",
-        "html",
-        settings,
-        status=None,
-        warning=warnings,
-    )
-    app.build()
+    with docutils_namespace():
+        app = Sphinx(
+            folder,
+            None,
+            folder / "out",
+            folder / "trees",
+            "html",
+            settings,
+            status=None,
+            warning=warnings,
+        )
+        app.build()
     return (folder / "out" / "index.html").read_text(), warnings.getvalue()
 
 
