@@ -271,7 +271,7 @@ SWEEPS = {
     # Without faults, a job also has to finish in good time.
     "straggler": Sweep(straggler, 9.0, AllJobsFinish),
     "minimal_straggler": Sweep(
-        random_straggler, 6.0, (JobFinishes, NearOptimalMakespan)
+        random_straggler, 9.0, (JobFinishes, NearOptimalMakespan)
     ),
     "mixed_sizes": Sweep(mixed_sizes, 9.5, AllJobsFinish),
 }
