@@ -2,13 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Mapping
 from typing import TypeVar
 
 F = TypeVar("F", bound=Callable[..., object])
 
 
-def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
+def invariant(
+    statement: str, cite: str = "", needs: Mapping[str, str] | None = None
+) -> Callable[[F], F]:
     """Declare an invariant, which the simulator checks after every event.
 
     An invariant is a function of the cluster's ``State``. It returns None or True if it
@@ -26,6 +28,9 @@ def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
         statement: A sentence that states the invariant. It is shown in the player, and
             is the explanation when the invariant returns False.
         cite: The source, such as a section of a paper.
+        needs: The watched fields without which the invariant would check nothing, each
+            with the name of a class that watches it. ``Simulation.run`` raises
+            ``ProtocolUsageError``, and suggests that class, if no node has the field.
 
     Returns:
         A decorator that annotates the function or class and returns it.
@@ -40,6 +45,7 @@ def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
 
     def mark(check: F) -> F:
         check.description, check.cite = statement, cite  # type: ignore[attr-defined]
+        check.needs = needs or {}  # type: ignore[attr-defined]
         return check
 
     return mark

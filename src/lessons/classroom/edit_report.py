@@ -180,10 +180,9 @@ def _no_failure(search: Search) -> Iterator[str]:
     if search.problems:
         omitted = counted(len(search.problems), "run")
         yield f"Left out: {omitted} whose script does not fit your edit."
-    yield (
-        "This is no proof, because a rarer run may still fail. To search longer, pass "
-        f"`effort={5 * search.effort}` to `check_edit`."
-    )
+    yield "This is no proof, because a rarer run may still fail."
+    # This must come last: edit-test.js replaces it with a button.
+    yield f"To search longer, pass `effort={5 * search.effort}` to `check_edit`."
 
 
 @contextmanager

@@ -119,7 +119,7 @@ class Search:
             bases = getattr(each.correct, "__mro__", [each.correct])
             if not each.guaranteed or all(base.__module__ != listing for base in bases):
                 continue
-            origin = f"the case written for the mistake “{each.title}”"
+            origin = f"the test that also catches the wrong design “{each.title}”"
             if isinstance(each.check, SimulationCheck):
                 yield from (("", origin, c) for c in each.check.cases(each.correct))
             else:

@@ -146,7 +146,13 @@ class Faults:
             )
         method = getattr(process.node, _ASK_PREFIX + operation)
         given = tuple(args)
-        signature(method).bind(*given)
+        try:
+            signature(method).bind(*given)
+        except TypeError as error:
+            raise TypeError(
+                f"arguments of {client}'s {_ASK_PREFIX}{operation} are {list(given)}: "
+                f"{error}"
+            ) from None
         self._reactions.append(lambda: process.after(0.0, method, given))
         return {}
 

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Collection
 from dataclasses import dataclass
 from inspect import signature
 from typing import TYPE_CHECKING
@@ -12,6 +12,7 @@ from lessons.sim.state import State
 from lessons.trace import InvariantInfo
 
 if TYPE_CHECKING:
+    from lessons.sim.machine import Machine
     from lessons.sim.world import World
 
 Verdict = str | bool | None
@@ -20,10 +21,20 @@ Predicate = Callable[[State], Verdict]
 
 @dataclass(frozen=True)
 class InvariantCheck:
-    """An invariant in one run: its description and its predicate."""
+    """An invariant in one run: its description, predicate and required fields."""
 
     rule: InvariantInfo
     predicate: Predicate
+    needs: tuple[tuple[str, str], ...] = ()
+
+    def require_fields(self, machines: Collection[Machine]) -> None:
+        """Raise ProtocolUsageError if the invariant could not fail on these nodes."""
+        for field, kind in self.needs:
+            if machines and not any(field in each.watched for each in machines):
+                raise ProtocolUsageError(
+                    f"{self.rule.name} would check nothing, because no node watches "
+                    f"{field!r}: use {kind}, or a subclass of it"
+                )
 
     def broken(self, state: State) -> str | None:
         """Return why the invariant is violated in ``state``, or None if it holds.
@@ -61,7 +72,8 @@ def as_check(invariant: Callable[..., object], world: World) -> InvariantCheck:
             f"invariant is {invariant!r}: it must be a function of the state, or a "
             "class with callable instances"
         )
-    return InvariantCheck(info_of(invariant), predicate)  # type: ignore[arg-type]
+    needs = tuple(getattr(invariant, "needs", {}).items())
+    return InvariantCheck(info_of(invariant), predicate, needs)  # type: ignore[arg-type]
 
 
 def info_of(invariant: Callable[..., object]) -> InvariantInfo:

@@ -313,7 +313,12 @@ class Simulation:
         """
         process = self._world.machine(name).process
         if process is None:
-            raise LookupError(f"{name} is not running now (t = {self.now:g} s)")
+            problem = f"{name} is not running now (t = {self.now:g} s)"
+            if self._halted and self.violation:
+                problem += (
+                    f", and a violation of {self.violation.invariant} ended the run"
+                )
+            raise LookupError(problem)
         return process.node
 
     def run(self, until: float | None = None) -> Trace:
@@ -334,6 +339,7 @@ class Simulation:
             EndlessRun: If the event limit is reached.
             RunIsOver: If an invariant has already been violated.
             MessageMutated: If a node modified a message after sending it.
+            ProtocolUsageError: If no node watches a field that an invariant needs.
             ValueError: If ``until`` is in the past or is not a number.
         """
         end = inf if until is None else until
@@ -342,6 +348,8 @@ class Simulation:
                 f"until is {until!r}: it must be a time, and the run is already at "
                 f"{self.now:g} s"
             )
+        for rule in self._world.rules:
+            rule.require_fields(self._world.machines.values())
         self._advance(lambda: self._run(float(end)))
         return self.trace
 

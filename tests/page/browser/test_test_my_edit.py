@@ -49,6 +49,7 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
     expect(cell).to_contain_text("This output is from an earlier edit")
     page.go_back()
     press(cell, "Test again", "No failure was found")
+    expect(cell.locator("[data-outcome] p").last).to_contain_text("This is no proof")
     save_screenshot(page, "safe-edit.png")
     press(cell, "Search longer", "Running … Run ")
     cell.get_by_role("button", name="Stop").click()

@@ -38,8 +38,10 @@ async function testEdit(cell, test, effort) {
 function showResult(cell, searchLonger) {
   const report = cell.output.querySelector("[data-outcome]");
   if (!report) return cell.say("The test did not finish.");
-  if (report.dataset.outcome === "passed") cell.say("Tested.", button("Search longer", searchLonger));
-  else cell.say("Tested.");
+  if (report.dataset.outcome === "passed") {
+    report.lastElementChild.remove(); // how to search longer without this button
+    cell.say("Tested.", button("Search longer", searchLonger));
+  } else cell.say("Tested.");
   // Do not pull back a reader who has moved on during the search.
   const { top, bottom } = cell.status.getBoundingClientRect();
   if (bottom < 0 || top > window.innerHeight || document.activeElement.isContentEditable) return;

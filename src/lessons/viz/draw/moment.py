@@ -6,6 +6,7 @@ from collections.abc import Iterator, Mapping
 from dataclasses import dataclass, replace
 from typing import TYPE_CHECKING, Any
 
+from lessons.node import UnknownNode
 from lessons.trace.events import (
     Changed,
     Delivered,
@@ -84,6 +85,8 @@ class Moment:
         self._read = {"nodes"}
 
     def __getitem__(self, name: str) -> NodeState:
+        if name not in self._nodes:
+            raise UnknownNode(name, list(self._nodes))
         return self._nodes[name]
 
     @property

@@ -96,6 +96,19 @@ class WatchedClient(LeaseClient):
     working: int | None = None
     lease: Lease | None = None
 
+    async def acquire(self, *args: Any, **options: Any) -> Lease | None:
+        """Try to acquire the lock, and record the lease."""
+        lease = await super().acquire(*args, **options)
+        if lease is not None:
+            self.lease = lease
+            self.working = lease.token
+        return lease
+
+    def release(self, *args: Any, **options: Any) -> None:
+        """Release the lock, and record that the work is over."""
+        super().release(*args, **options)
+        self.working = None
+
     async def ask_acquire(self) -> None:
         """Try to acquire the lock."""
         operation = self.begin("acquire")
@@ -103,15 +116,12 @@ class WatchedClient(LeaseClient):
         if lease is None:
             operation.fail("not granted")
             return
-        self.lease = lease
-        self.working = lease.token
         operation.ok(f"token {lease.token}")
 
     async def ask_release(self) -> None:
         """Release the lock."""
         if self.lease is not None:
             self.release(self.lease)
-            self.working = None
 
     async def ask_write(self, text: str = "") -> None:
         """Write the document with the most recent token."""

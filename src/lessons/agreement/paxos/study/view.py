@@ -46,8 +46,8 @@ def proposer(moment: Moment, name: str, *, paxos: bool) -> Box:
         status = Chip(text, tone="failed" if moment.violation else "ok")
     elif ballot := fields.get("ballot"):
         status = Chip(f"ballot {ballot}" if paxos else "booking", tone="pending")
-    customer = CUSTOMERS[name]
-    return Box(f"{name}, for {customer}", status, node=name)
+    customer = (fields.get("inputs") or [CUSTOMERS.get(name)])[0]
+    return Box(f"{name}, for {customer}" if customer else name, status, node=name)
 
 
 def acceptor(moment: Moment, name: str, *, paxos: bool) -> Box:
@@ -74,7 +74,9 @@ def cell(moment: Moment, name: str, ballot: int) -> Content:
 def draw(moment: Moment, *, paxos: bool = True) -> Content:
     """Draw the nodes above the latest ballots, and outline each majority of votes."""
     records = {
-        name: moment[name].fields for name in moment.nodes if name not in CUSTOMERS
+        name: moment[name].fields
+        for name in moment.nodes
+        if "votes" in moment[name].fields
     }
     chosen = chosen_votes([fields.get("votes", ()) for fields in records.values()])
     first_wins: dict[str, Vote] = {vote.value: vote for vote in reversed(chosen)}
@@ -106,8 +108,8 @@ def draw(moment: Moment, *, paxos: bool = True) -> Content:
     ]
     proposers = [
         proposer(moment, name, paxos=paxos)
-        for name in CUSTOMERS
-        if name in moment.nodes
+        for name in moment.nodes
+        if name not in records
     ]
     layout = Responsive(
         Column([Row(proposers, gap=90), Grid(rows, gap=44, row_gap=17)], gap=68),

@@ -22,12 +22,13 @@ def decisions(state: State) -> set[str]:
 
 def outcomes(state: State) -> set[str]:
     """Return the values that have been chosen or learned. Crashed acceptors count."""
-    acceptors = [node for node in state.values() if node.name.startswith("a")]
-    histories = [node.votes if "votes" in node else () for node in acceptors]
+    histories = [node.votes for node in state.values() if "votes" in node]
     return {vote.value for vote in chosen_votes(histories)} | decisions(state)
 
 
-@invariant("At most one value is ever chosen or learned.")
+@invariant(
+    "At most one value is ever chosen or learned.", needs={"votes": "DrawnAcceptor"}
+)
 def ConsensusAgreement(state: State) -> str | None:
     """Examine every vote ever cast, including those that were later replaced."""
     values = sorted(outcomes(state))
@@ -36,7 +37,10 @@ def ConsensusAgreement(state: State) -> str | None:
     return None
 
 
-@invariant("A value that is chosen or learned was proposed.")
+@invariant(
+    "A value that is chosen or learned was proposed.",
+    needs={"inputs": "WatchedProposer"},
+)
 def ConsensusValidity(state: State) -> str | None:
     """Compare the outcome with the proposers' inputs."""
     proposers = [node for node in state.values() if "inputs" in node]

@@ -11,6 +11,8 @@ from lessons.check import invariant
 from lessons.sim import NodeState, State
 from lessons.sim.world import World
 
+LOGS = {"entries": "watched(RaftServer)"}
+
 
 def servers(state: State) -> list[NodeState]:
     """Return the Raft servers that are running."""
@@ -39,7 +41,9 @@ def entry_at(node: NodeState, index: int) -> Entry | None:
     return node.entries[position] if 0 <= position < len(node.entries) else None
 
 
-@invariant("At most one leader is elected in a given term.", cite="Raft, Figure 3")
+@invariant(
+    "At most one leader is elected in a given term.", cite="Raft, Figure 3", needs=LOGS
+)
 class ElectionSafety:
     """Remembers the first leader seen in each term."""
 
@@ -56,7 +60,9 @@ class ElectionSafety:
 
 
 @invariant(
-    "A leader never overwrites or deletes entries in its log.", cite="Raft, Figure 3"
+    "A leader never overwrites or deletes entries in its log.",
+    cite="Raft, Figure 3",
+    needs=LOGS,
 )
 class LeaderAppendOnly:
     """Compares each leader's log with its log after the previous event."""
@@ -82,6 +88,7 @@ class LeaderAppendOnly:
 @invariant(
     "Logs that have the same term at an index are identical up to that index.",
     cite="Raft, Figure 3",
+    needs=LOGS,
 )
 class LogMatching:
     """Checked by induction: the entries and their predecessors' terms must match."""
@@ -139,6 +146,7 @@ class CommitTracker:
 @invariant(
     "No two servers apply different commands at the same index.",
     cite="Raft, Figure 3",
+    needs=LOGS,
 )
 class StateMachineSafety(CommitTracker):
     """Compares the entries that the servers have committed."""
@@ -173,6 +181,7 @@ class AppliedStateMatches:
 @invariant(
     "An entry committed in a term is in the logs of the leaders of all later terms.",
     cite="Raft, Figure 3",
+    needs=LOGS,
 )
 class LeaderCompleteness(CommitTracker):
     """Checks each new leader's log against the committed entries."""

@@ -10,6 +10,8 @@ from lessons.foundations.failure_detection.member_state import MemberState, Swim
 from lessons.foundations.failure_detection.swim import Swim
 from lessons.sim import NodeState, Simulation, State
 
+TABLES = {"members": "WatchedMember"}
+
 
 def observers(state: State) -> list[NodeState]:
     """Return the running nodes that have a membership table."""
@@ -64,6 +66,7 @@ class _TableHistory:
 @invariant(
     "A member never suspects itself, and only it increments its incarnation.",
     cite="SWIM, section 4.2",
+    needs=TABLES,
 )
 class OwnsIncarnation(_TableHistory):
     """Tracks the highest incarnation that each member has announced."""
@@ -96,6 +99,7 @@ class OwnsIncarnation(_TableHistory):
 @invariant(
     "A table entry is only replaced by one that overrides it.",
     cite="SWIM, section 4.2",
+    needs=TABLES,
 )
 class MonotonicUpdates(_TableHistory):
     """Tracks each node's previous entry for each member."""
@@ -115,7 +119,10 @@ class MonotonicUpdates(_TableHistory):
         return None
 
 
-@invariant("Until its tombstone expires, a dead member needs a higher incarnation.")
+@invariant(
+    "Until its tombstone expires, a dead member needs a higher incarnation.",
+    needs=TABLES,
+)
 class NoResurrection(_TableHistory):
     """Tracks tombstones, including those that the node has failed to keep."""
 

@@ -1,0 +1,102 @@
+"""A reader adapts a page's experiment, checks its invariants and plays its run."""
+
+from __future__ import annotations
+
+from importlib import import_module
+from typing import Any
+
+import pytest
+
+from lessons.chapters import full_name, listing_module
+from lessons.node import ProtocolUsageError
+from lessons.viz import play
+from tests.edits import sources
+
+#: The class that identifies each chapter's experiment.
+EXPERIMENTS = {
+    "raft": "Alice",
+    "paxos": "Agent",
+    "transactions": "Teller",
+    "locks": "Author",
+    "failure_detection": "NoSuspicion",
+}
+
+
+def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
+    """Run a changed experiment, and return its variables and the chapter's views."""
+    heading = f"class {EXPERIMENTS[chapter]}("
+    (cell,) = [text for text in sources(chapter, "code") if heading in text]
+    for old, new in changes.items():
+        assert old in cell
+        cell = cell.replace(old, new)
+    name = full_name(chapter) or chapter
+    views = import_module(f"lessons.{name.replace('/', '.')}.study.view")
+    names = vars(views) | vars(import_module(listing_module(name)))
+    exec(cell, names)
+    return names
+
+
+@pytest.mark.parametrize(
+    ("chapter", "watched", "plain"),
+    [
+        ("raft", "watched(RaftServer)", "RaftServer"),
+        ("paxos", ", DrawnAcceptor", ", Acceptor"),
+        ("transactions", ", WatchedParticipant", ", Participant"),
+        ("locks", ", WatchedStorage", ", Storage"),
+        ("locks", ", WatchedServer", ", LockServer"),
+        ("locks", "(WatchedClient", "(LeaseClient"),
+        ("failure_detection", "(WatchedMember", "(SwimNode"),
+    ],
+)
+def test_an_invariant_that_sees_nothing_names_the_class_to_use(
+    chapter: str, watched: str, plain: str
+) -> None:
+    with pytest.raises(ProtocolUsageError, match="would check nothing") as raised:
+        adapted(chapter, {watched: plain})
+    assert f"use {watched.lstrip(', (')}" in str(raised.value)
+
+
+@pytest.mark.parametrize(
+    ("chapter", "changes", "view", "drawn"),
+    [
+        ("paxos", {"4.99": "0.2", '"p1"': '"ann"'}, "VIEW", "ann, for Alice"),
+        ("paxos", {"4.99": "0.2"}, "VIEW", "promised 2"),
+        ("transactions", {"    sim = ": "    global sim; sim = "}, "VIEW", "memory"),
+        ("locks", {"4.0": "0.3"}, "LEASE_VIEW", "Alice: working from"),
+        ("failure_detection", {}, "TABLES_VIEW", "dead #1"),
+    ],
+)
+def test_the_picture_shows_the_experiment(
+    chapter: str, changes: dict[str, str], view: str, drawn: str
+) -> None:
+    names = adapted(chapter, changes)
+    assert drawn in str(play(names["sim"].trace, **names[view]).scene.document())
+
+
+def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:
+    changes = {'["a1", "a2", "a3"]': '["x", "y", "z"]', "4.99": "0.1", "0.05": "1"}
+    state = adapted("paxos", changes)["sim"].state
+    checks = import_module("lessons.agreement.paxos.study.checks.invariants")
+    assert not checks.decisions(state)
+    assert checks.outcomes(state) == {"Alice"}
+
+
+def test_a_request_with_the_wrong_arguments_names_its_method() -> None:
+    with pytest.raises(TypeError, match=r"p1's ask_book are \[\]: missing"):
+        adapted("paxos", {'["Alice"]': "[]"})
+
+
+def test_a_node_that_never_restarted_points_to_the_violation() -> None:
+    changes = {
+        "=LEASING": "=[Up]",
+        "sim = ": "def Up(state): return state['storage'].up\nsim = ",
+        'pause("alice")': 'crash("storage")',
+    }
+    with pytest.raises(LookupError, match="a violation of Up ended the run"):
+        adapted("locks", changes)
+
+
+def test_a_picture_says_which_node_it_misses() -> None:
+    names = adapted("locks", {'"bob"': '"carol"', "4.0": "0.3"})
+    with pytest.raises(KeyError, match="there is no node 'bob'"):
+        play(names["trace"], **names["LEASE_VIEW"]).scene.document()
