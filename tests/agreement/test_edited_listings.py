@@ -72,3 +72,11 @@ def test_committing_on_any_vote_is_shown_in_a_short_run():
     assert (report.outcome, report.name) == ("violated", "Atomic")
     assert int(re.search(r"(\d+) events", report.failing_run.text())[1]) < 60
     assert "Bank 2" in report.failing_run.html() and "cannot draw" not in report.html()
+
+
+@pytest.mark.extended
+def test_a_report_agrees_with_its_player() -> None:
+    report = report_on("transactions", "Participant.on_prepare", "locked or ", "")
+    assert "the locks there belong to T" in report.text()
+    assert report.failing_run
+    assert list(report.failing_run.scene.runs) == ["the failing run"]

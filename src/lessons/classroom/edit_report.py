@@ -135,7 +135,8 @@ def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditRepor
 
 
 def _play_violation(trace: Trace, **view: Any) -> Player:
-    scene = play(trace, id="your-edit", **view).scene
+    # The default label is the simulation's seed, which need not be that of the sweep.
+    scene = play({"the failing run": trace}, id="your-edit", **view).scene
     return Player(replace(scene, caption=scene.caption.replace(f" {NOT_TO_BLAME}", "")))
 
 

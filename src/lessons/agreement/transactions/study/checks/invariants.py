@@ -133,7 +133,9 @@ def LocksHeldInDoubt(state: State) -> str | None:
     for node in state.watching("locks"):
         for tx, status in node.states.items():
             if status in DOUBT and tx not in node.locks.values():
-                return f"{tx} is {status} at {node.name}, and has no locks there"
+                others = " and ".join(sorted(set(node.locks.values())))
+                held = f"the locks there belong to {others}" if others else "has no locks there"
+                return f"{tx} is {status} at {node.name}, but {held}"
     return None
 
 
