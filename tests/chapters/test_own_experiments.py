@@ -82,7 +82,7 @@ def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:
 
 
 def test_a_request_with_the_wrong_arguments_names_its_method() -> None:
-    with pytest.raises(TypeError, match=r"p1's ask_book are \[\]: missing"):
+    with pytest.raises(TypeError, match=r"p1\.ask_book got \(\): missing"):
         adapted("paxos", {'["Alice"]': "[]"})
 
 

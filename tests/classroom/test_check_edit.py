@@ -11,7 +11,7 @@ import pytest
 from lessons.check import Sweep, input_sweep, invariant
 from lessons.classroom import EditReport, check_edit
 from lessons.sim import Simulation
-from tests.edits import edited
+from tests.edits import edited, report_on
 
 CHECKS = "lessons.agreement.raft.study.checks"
 
@@ -103,3 +103,9 @@ def test_invalid_arguments_are_named(chapter: str) -> None:
         check_edit(chapter)
     with pytest.raises(ValueError, match="effort is 0"):
         check_edit("raft", effort=0)
+
+
+def test_a_run_without_faults_or_results_is_told_by_its_requests() -> None:
+    player = report_on("clocks", "Branch", "if sender in ", "if ").failing_run
+    assert player
+    assert any("pay" in mark.text for mark in player.scene.marks)

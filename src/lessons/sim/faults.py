@@ -134,11 +134,8 @@ class Faults:
         process = self._world.machine(client).process
         if process is None:
             return {}
-        known = [
-            name.removeprefix(_ASK_PREFIX)
-            for name in dir(process.node)
-            if name.startswith(_ASK_PREFIX)
-        ]
+        methods = [name for name in dir(process.node) if name.startswith(_ASK_PREFIX)]
+        known = [name.removeprefix(_ASK_PREFIX) for name in methods]
         if operation not in known:
             raise ValueError(
                 f"{client} has no operation {operation!r}; available operations: "
@@ -149,10 +146,7 @@ class Faults:
         try:
             signature(method).bind(*given)
         except TypeError as error:
-            raise TypeError(
-                f"arguments of {client}'s {_ASK_PREFIX}{operation} are {list(given)}: "
-                f"{error}"
-            ) from None
+            raise TypeError(f"{client}.ask_{operation} got {given}: {error}") from None
         self._reactions.append(lambda: process.after(0.0, method, given))
         return {}
 

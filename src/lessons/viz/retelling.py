@@ -24,13 +24,13 @@ YOUR_EDIT = "Your edit"
 NOT_TO_BLAME = "If this example shows a wrong design, it fails without your edit too."
 
 
-def steps(trace: Trace, style: Style) -> list[Mark]:
-    """Caption the start of a run, and its last faults and completed operations."""
+def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
+    """Caption a run's start, and its last faults, results and, if asked, requests."""
     narrator = Narrator(trace.events, style, {})
     marks = []
     for event in trace.events[1:-1]:
         words = narrator.sentences.get(event.index) or event.sentence()
-        is_fault = isinstance(event, Faulted) and not event.is_request
+        is_fault = isinstance(event, Faulted) and (requests or not event.is_request)
         if is_fault or isinstance(event, Returned):
             actor = event.node.title() if event.node in PEOPLE else event.node
             sentence = f"{actor} {words}".strip().removesuffix(".")
@@ -43,7 +43,10 @@ def story(traces: Iterable[Trace], style: Style) -> list[Mark]:
     """Caption the steps of each run, its violation if there is one, and its end."""
     marks = []
     for run, trace in enumerate(traces):
-        marks += [replace(mark, run=run) for mark in steps(trace, style)]
+        # Without results, requests tell the story, unless they would crowd out faults.
+        requests = not trace.only(Returned) and len(trace.only(Faulted)) <= MAX_STEPS
+        told = steps(trace, style, requests=requests)
+        marks += [replace(mark, run=run) for mark in told]
         if broken := trace.violation:
             text = f"{broken.invariant} is violated: {broken.reason}"
             marks.append(Mark(broken.index, text, run))

@@ -134,7 +134,11 @@ def LocksHeldInDoubt(state: State) -> str | None:
         for tx, status in node.states.items():
             if status in DOUBT and tx not in node.locks.values():
                 others = " and ".join(sorted(set(node.locks.values())))
-                held = f"the locks there belong to {others}" if others else "has no locks there"
+                held = (
+                    f"the locks there belong to {others}"
+                    if others
+                    else "has no locks there"
+                )
                 return f"{tx} is {status} at {node.name}, but {held}"
     return None
 
