@@ -14,7 +14,8 @@ from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.node import MemoryDisk
 from lessons.storage.analytics_engine import AnalyticsSettings, Warehouse
 from lessons.storage.sql_engine import Database
-from lessons.storage.sql_engine.study.checks.scenarios import new_database, sql_values
+from lessons.storage.sql_engine.study.checks.scenarios import new_database
+from lessons.storage.sql_engine.study.checks.workload import sql_values
 
 ROWS = 100_000
 BATCHES = (1000, 1, 10, 100, 100_000)

@@ -11,7 +11,8 @@ from typing import Any
 from benchmarks.report import Report, comparison
 from benchmarks.timing import Implementation, Work, absent, present, time_all
 from lessons.storage.sql_engine import Database
-from lessons.storage.sql_engine.study.checks.scenarios import new_database, sql_values
+from lessons.storage.sql_engine.study.checks.scenarios import new_database
+from lessons.storage.sql_engine.study.checks.workload import sql_values
 
 ROWS, SHOPS, CITIES = 20_000, 50, 7
 QUERY = (

@@ -83,9 +83,16 @@ class Crash:
         return ", ".join(parts) or "no unsynced changes"
 
 
-def crashes(record: Sequence[Change | None]) -> Iterator[Crash]:
-    """Yield every distinct crash state at each point of a record, earliest first."""
-    durable = Contents()
+def crashes(
+    record: Sequence[Change | None], initial: Contents | None = None
+) -> Iterator[Crash]:
+    """Yield every distinct crash state at each point of a record, earliest first.
+
+    Args:
+        record: The operations of a ``RecordingDisk``.
+        initial: The durable contents before them, if the disk was not empty.
+    """
+    durable = initial or Contents()
     unsynced = list[Change]()
     for steps, change in enumerate([*record, None]):
         seen: set[str] = set()  # The states already yielded at this point.

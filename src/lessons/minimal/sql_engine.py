@@ -1,7 +1,9 @@
 """A query engine for SELECT with one join and a WHERE clause, over in-memory tables.
 
-Keywords are written in capitals, and columns as table.column. There are no writes,
-indexes, aggregates or cost estimates, and column names and types are not checked.
+Keywords are written in capitals, and columns as table.column. The only constants are
+unsigned integers, strings and NULL. Write JOIN for an inner join, and <> for
+inequality. There are no writes, indexes, aggregates or cost estimates, and column names
+and types are not checked.
 """
 
 import operator

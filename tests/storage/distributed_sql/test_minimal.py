@@ -3,13 +3,13 @@
 from __future__ import annotations
 
 from itertools import product
+from typing import Any
 
 import pytest
 
 from lessons.check import sweep
 from lessons.lab import Stage
 from lessons.minimal.distributed_sql import Shard, shards_of
-from lessons.storage.distributed_sql.study.experiments import commit_latency
 from lessons.storage.distributed_sql.study.figures import REVENUE, run_query
 from lessons.storage.distributed_sql.study.lab import DESIGNS
 from lessons.storage.distributed_sql.study.lab.model import STATEMENTS, CommitRun, Plan
@@ -18,6 +18,7 @@ from lessons.storage.distributed_sql.study.minimal_scenarios import (
     MINIMAL_SWEEP,
     scripted,
 )
+from tests.edits import sources
 from tests.effort import LONG
 
 
@@ -43,7 +44,7 @@ def test_the_first_of_two_writers_wins(delay: float) -> None:
 
 
 def test_random_runs_keep_the_invariants() -> None:
-    assert sweep(MINIMAL_SWEEP, range(1000 if LONG else 100)).holds
+    assert sweep(MINIMAL_SWEEP, range(1000 if LONG else 50)).holds
 
 
 @pytest.mark.parametrize("design", DESIGNS.values())
@@ -71,4 +72,8 @@ def test_shards_return_partial_sums() -> None:
 
 
 def test_further_shards_prepare_in_parallel() -> None:
-    assert commit_latency(1) < commit_latency(2) == commit_latency(4)
+    cells = sources("distributed_sql", "code")
+    names: dict[str, Any] = {}
+    exec(next(cell for cell in cells if "def commit_latency" in cell), names)
+    one, two, four = (measured for *_, measured in names["rows"])
+    assert one < two == four

@@ -3,6 +3,7 @@
 import sqlite3
 from collections import Counter
 from contextlib import closing
+from random import Random
 
 import pytest
 
@@ -25,14 +26,14 @@ SEEDS = [100, pytest.param(1000, marks=pytest.mark.extended)]
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_results_agree_with_sqlite(seeds):
     for seed in range(seeds):
-        cases = list(random_cases(seed, minimal.RULES))
-        with closing(sqlite3.connect(":memory:")) as lite:
-            for name, table in cases[0][0].tables.items():
-                lite.execute(f"CREATE TABLE {name} (x INTEGER, y INTEGER)")
-                lite.executemany(f"INSERT INTO {name} VALUES (?, ?)", table.rows)
-            for db, query in cases:
+        for db, query, defined in random_cases(Random(seed), minimal.RULES):
+            with closing(sqlite3.connect(":memory:")) as lite:
+                lite.executescript("CREATE TABLE a (x, y, s); CREATE TABLE b (x, y)")
+                lite.executemany("INSERT INTO a VALUES (?, ?, ?)", db.tables["a"].rows)
+                lite.executemany("INSERT INTO b VALUES (?, ?)", db.tables["b"].rows)
                 expected = Counter(lite.execute(query.text))
-                assert Counter(db.run(query.text).rows) == expected, query.text
+            assert Counter(defined) == expected, query.text
+            assert Counter(db.run(query.text).rows) == expected, query.text
 
 
 @pytest.mark.parametrize("seeds", SEEDS)

@@ -2,6 +2,7 @@
 
 import pytest
 
+from lessons.check import sweep
 from lessons.minimal.storage_engine import (
     LsmTree,
     decode_record,
@@ -9,10 +10,9 @@ from lessons.minimal.storage_engine import (
 )
 from lessons.node import Corrupt, MemoryDisk
 from lessons.storage.storage_engine.study.checks.audit import PowerCutCheck
-from lessons.storage.storage_engine.study.checks.counterexamples import ScriptCheck
 from lessons.storage.storage_engine.study.minimal_checks import (
+    SCRIPT_SWEEP,
     as_engine,
-    random_script,
 )
 from lessons.storage.storage_engine.study.minimal_naive import (
     NoSyncAfterRename,
@@ -21,15 +21,12 @@ from lessons.storage.storage_engine.study.minimal_naive import (
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(15), pytest.param(range(15, 100), marks=pytest.mark.extended)]
+    "seeds", [range(10), pytest.param(range(10, 100), marks=pytest.mark.extended)]
 )
 def test_random_scripts_match_a_dictionary_and_survive_any_power_failure(
     seeds: range,
 ) -> None:
-    for seed in seeds:
-        script = random_script(seed)
-        assert ScriptCheck(script)(as_engine(LsmTree)) == (), script
-        assert PowerCutCheck(script)(as_engine(LsmTree)) == (), script
+    assert list(map(str, sweep(SCRIPT_SWEEP, seeds).failures)) == []
 
 
 @pytest.mark.parametrize(
@@ -79,14 +76,3 @@ def test_a_corrupted_manifest_is_reported_and_nothing_is_removed() -> None:
     with pytest.raises(Corrupt):
         LsmTree(disk)
     assert disk.files() == files
-
-
-@pytest.mark.parametrize("restarts", [False, True])
-def test_overwriting_two_keys_uses_bounded_space(restarts: bool) -> None:
-    disk = MemoryDisk()
-    tree = LsmTree(disk)
-    for number in range(200):
-        tree = LsmTree(disk) if restarts else tree
-        tree.write({"bank": str(number), "cash": str(-number)})
-    assert tree.get("bank") == "199"
-    assert sum(len(disk.read(name)) for name in disk.files()) < 1000

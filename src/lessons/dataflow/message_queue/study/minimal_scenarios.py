@@ -2,7 +2,12 @@
 
 from __future__ import annotations
 
-from lessons.check import with_mixin
+from collections.abc import Iterator
+from dataclasses import replace
+from random import Random
+
+from lessons.check import invariant, with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.dataflow.message_queue.study.checks.log_invariants import LOG_INVARIANTS
 from lessons.minimal.message_queue import (
     CONTROLLER,
@@ -16,6 +21,7 @@ from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform,
 
 Design = type[Broker] | type[Controller] | type[Consumer]
 STEADY = Link(Constant(0.005))
+PATIENCE = 4.0  # Seconds for which a check waits for progress.
 
 
 class WatchedBroker(Broker):
@@ -190,12 +196,120 @@ def crashing_consumer(seed: int) -> Simulation:
     return sim
 
 
-def AtLeastOnce(sim: Simulation) -> list[str]:
-    """Every acknowledged record has been processed."""
-    producers = sim.state.watching("acknowledged")
-    written = {value for each in producers for _, value in each.acknowledged}
-    skipped = written.difference(processed(sim))
-    return [f"{value} was never processed" for value in sorted(skipped)]
+#: Races that random faults rarely produce, with their number of brokers. A broker sends
+#: a heartbeat every 110 ms.
+RACES = (
+    (  # b2 fetches again after a crash, but never receives the committed record.
+        2,
+        "0.05 crash b2; 0.5 alice send A; 0.6 cut b1 b2; 0.6 restart b2; 0.7 crash b1",
+    ),
+    (  # The same happens to b3, when the leader has forgotten its high watermark.
+        3,
+        "0.05 crash b3; 0.5 alice send A; 0.7 crash b2; 0.7 restart b1; 0.7 cut b1 b3;"
+        "0.7 restart b3; 0.85 crash b1",
+    ),
+    (  # b2 rejoins the ISR, but the leader is not told.
+        2,
+        "0.05 crash b2; 0.6 restart b2; 0.64 cut controller b1; 0.7 cut b1 b2;"
+        "0.72 alice send A; 0.8 crash b1",
+    ),
+    (  # A proposal that includes b2 arrives after b2 has been removed.
+        2,
+        "0.6 cut b2 b1; 0.662 delay b1 controller 7 0.5; 1 alice send A; 1.1 crash b1",
+    ),
+    (  # Alice is still waiting for C when the deposed b1 replaces it with B.
+        2,
+        "0.05 alice send A; 0.3 cut b1 controller; 0.9 bob send B; 1.15 heal;"
+        "1.22 alice send C",
+    ),
+    (  # b2 returns with a record of an epoch that the third leader never saw.
+        3,
+        "0.1 cut b1 b2; 0.1 alice send A; 0.2 crash b1; 0.2 restart alice;"
+        "0.2 cut b2 b3; 0.6 bob send B; 0.7 crash b2; 1.3 heal; 1.3 restart b2",
+    ),
+    (  # Carol fetches while A is uncommitted, and B then takes its offset.
+        2,
+        "0.1 cut b1 b2; 0.1 alice send A; 0.25 crash b1; 0.25 restart alice;"
+        "0.8 bob send B",
+    ),
+    (  # The old leader's reply with A reaches b2 after b2 has appended B.
+        2,
+        "0.34 pause b1; 0.35 alice send A; 0.36 crash alice; 0.36 cut b1 controller;"
+        "0.775 bob send B; 0.795 resume b1",
+    ),
+    (  # After a failover, the controller, the brokers and Alice all lose power.
+        2,
+        "0.05 crash b1; 0.6 alice send A; 0.8 restart controller; 0.8 restart b1;"
+        "0.8 restart b2; 0.8 restart alice; 0.9 alice send B",
+    ),
+)
+
+
+def race(seed: int) -> Simulation:
+    """Run one of ``RACES``. Later seeds repeat them with slightly different timing."""
+    repetition, index = divmod(seed, len(RACES))
+    replicas, plan = RACES[index]
+    sim = cluster(seed, replicas=replicas)
+    delay = Random(seed).uniform(0, 0.1) if repetition else 0
+    sim.apply([replace(action, at=action.at + delay) for action in script(plan)])
+    return sim
+
+
+def acknowledged(sim: Simulation) -> dict[str, int]:
+    """Return the offset of each value whose write has succeeded."""
+    sends = [op for op in sim.trace.history() if op.name == "send"]
+    return {op.args[0]: op.value for op in sends if op.outcome == "ok"}
+
+
+@invariant("The consumer may repeat committed records, but never skips one.")
+def AtLeastOnce(sim: Simulation) -> Iterator[str]:
+    """Compare the order of first processing with the acknowledged offsets."""
+    order = list(dict.fromkeys(processed(sim)))
+    for value, offset in acknowledged(sim).items():
+        if offset < len(order) and order[offset] != value:
+            yield (
+                f"Carol processes “{order[offset]}” when “{value}”, at offset "
+                f"{offset}, should come next"
+            )
+
+
+def RecordsAreDelivered(sim: Simulation) -> list[str]:
+    """Once faults stop, every record is acknowledged and then processed."""
+
+    def missing() -> list[str]:
+        producers = [sim.node(it.name) for it in sim.state.watching("acknowledged")]
+        return [
+            f"{each.name} has {len(each.acknowledged)} of {each.count} acknowledgements"
+            for each in producers
+            if isinstance(each, WatchedProducer) and len(each.acknowledged) < each.count
+        ] + [
+            f"“{value}” is not processed"
+            for value in sorted(acknowledged(sim).keys() - processed(sim))
+        ]
+
+    eventually(sim, lambda: not missing(), within=PATIENCE, every=0.3)
+    return missing()
+
+
+def SurvivesAnotherCrash(sim: Simulation) -> str | None:
+    """All brokers rejoin the ISR, and a write then succeeds without one of them."""
+    sim.faults.heal()
+    for name in [node.name for node in sim.state.values() if not node.up]:
+        sim.faults.restart(name)
+    sim.run(sim.now + 0.1)
+    brokers = sim.state.watching("log")
+
+    def all_in_sync() -> bool:
+        return len(sim.state[CONTROLLER].isr) == len(brokers)
+
+    if not eventually(sim, all_in_sync, within=PATIENCE, every=0.1):
+        return f"the ISR has only {', '.join(sim.state[CONTROLLER].isr)}"
+    victim = sim.world.rng_for("victim").choice(brokers).name
+    sim.faults.crash(victim)
+    sim.faults.ask("bob", "send", ["Z"])
+    if not eventually(sim, lambda: "Z" in acknowledged(sim), PATIENCE, every=0.2):
+        return f"Bob's record is not acknowledged while {victim} is down"
+    return None
 
 
 def lone_leader(design: Design = Broker) -> Simulation:

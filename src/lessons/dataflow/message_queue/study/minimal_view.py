@@ -128,10 +128,11 @@ def arrange(clients: list[Box], brokers: list[Box], controller: Box) -> Content:
 
 def draw_partition(moment: Moment) -> Content:
     """Draw the clients, the brokers and the controller."""
-    clients = [
-        Box(name.title(), status(moment, name), node=name) for name in ("alice", "bob")
-    ]
-    clients.append(Box("Carol", f"position {moment['carol'].position}", node="carol"))
+    clients = []
+    for node in moment.clients:
+        is_consumer = "position" in node.fields
+        text = f"position {node.position}" if is_consumer else status(moment, node.name)
+        clients.append(Box(node.name.title(), text, node=node.name))
     brokers = [
         draw_broker(moment, node.name)
         for node in moment.servers

@@ -1,4 +1,4 @@
-"""Measures the latency of a commit, and data loss in a failover."""
+"""Measures data loss in a failover."""
 
 from __future__ import annotations
 
@@ -13,7 +13,7 @@ from lessons.storage.distributed_sql.study.checks.schedules import (
     add_schedule,
     parse_schedule,
 )
-from lessons.storage.distributed_sql.study.checks.workload import ADD, BANK, Terminal
+from lessons.storage.distributed_sql.study.checks.workload import ADD, Terminal
 from lessons.storage.distributed_sql.study.checks.world import (
     FIXED_LATENCY,
     database,
@@ -24,20 +24,6 @@ def distant_replicas(names: Sequence[str]) -> Simulation:
     """Return a simulation in which these servers are 10 ms apart, and others 1 ms."""
     far = dict.fromkeys(permutations(names, 2), Link(Constant(0.010)))
     return Simulation(1, network=Network(FIXED_LATENCY, far))
-
-
-def commit_latency(shards: int) -> int:
-    """Return the milliseconds that it takes to commit a write to each of the shards."""
-    names = ("s1", "s2", "s3")
-    layout = partitioned([names] * shards, "range", list(range(1, shards)))
-    sim = database(shards=layout, setup=BANK[:1], sim=distant_replicas(names))
-    sim.add("alice", Terminal)
-    rows = ", ".join(f"({row})" for row in range(shards))
-    for text in ("BEGIN", f"INSERT INTO accounts (id) VALUES {rows}", "COMMIT"):
-        sim.at(0.5).ask("alice", "sql", [text])
-    commit = sim.run(1.0).history()[-1]
-    assert commit.outcome == "ok" and commit.returned is not None
-    return round(1000 * (commit.returned - commit.called))
 
 
 def failover(mode: str) -> dict[str, Any]:

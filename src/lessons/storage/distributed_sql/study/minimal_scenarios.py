@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable
-from typing import Any
+from collections.abc import Awaitable, Callable, Iterator
+from math import inf
+from random import Random
+from typing import Any, ClassVar
 
 from lessons.check import Delivers, Sweep, invariant, variant
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.distributed_sql import (
     SHARDS,
     Account,
@@ -14,6 +17,7 @@ from lessons.minimal.distributed_sql import (
     Shard,
     Transaction,
     encode,
+    row_key,
     shard_of,
 )
 from lessons.minimal.isolation import Oracle
@@ -23,6 +27,7 @@ from lessons.sim import Constant, Link, LogNormal, Simulation, State, script
 OWNERS = {1: "alice", 2: "bob", 3: "bob", 4: "carol"}
 TOTAL = 400
 LATENCY = 0.01
+PATIENCE = 15.0  # Seconds for which a check waits for progress.
 CONSTANT_LATENCY = Link(Constant(LATENCY))
 INITIAL: Pairs = {
     key: value
@@ -34,6 +39,10 @@ TRANSFER = "0 n1 transfer 1 3"
 AFTER_COMMIT_POINT = f"{TRANSFER}; 0.1 n2 audit; 0.115 crash n1"
 BEFORE_COMMIT_POINT = f"{TRANSFER}; 0.085 crash n1; 0.1 n2 audit"
 LONG_PAUSE = f"{TRANSFER}; 0.095 pause n1; 0.2 resume n1"
+
+
+#: The name and the arguments of a request, such as ("transfer", 1, 3).
+Request = tuple[Any, ...]
 
 
 class WatchedShard(Shard):
@@ -59,13 +68,21 @@ class WatchedShard(Shard):
 class BankServer(Node):
     """A SQL server that runs one of four transactions on request."""
 
-    watched = ("task", "answer")
+    watched: ClassVar[tuple[str, ...]] = ("task", "answer")
     transaction_class = Transaction
     task = ""
     answer = ""
 
+    def start(self) -> None:
+        # Both are indexed by the transaction's start timestamp.
+        self.requests: dict[int, Request] = {}
+        self.answers: dict[int, str] = {}
+
     async def run(
-        self, task: str, work: Callable[[Transaction], Awaitable[str | None]]
+        self,
+        task: str,
+        request: Request,
+        work: Callable[[Transaction], Awaitable[str | None]],
     ) -> None:
         """Run a transaction, and show its result or else its outcome."""
         self.task = task
@@ -73,9 +90,10 @@ class BankServer(Node):
         tx = self.transaction_class(self)
         try:
             await tx.begin()
+            self.requests[tx.start] = request
             result = await work(tx)
             outcome = "committed" if await tx.commit() else "aborted"
-            self.answer = result or outcome
+            self.answer = self.answers[tx.start] = result or outcome
         except TimedOut:
             self.answer = "timed out"
 
@@ -86,11 +104,15 @@ class BankServer(Node):
             await tx.update(source, add=-10)
             await tx.update(target, add=10)
 
-        await self.run("Alice's transfer", work)
+        await self.run("Alice's transfer", ("transfer", source, target), work)
 
     async def ask_give(self, number: int, owner: str) -> None:
         """Change the owner of an account."""
-        await self.run("Alice's update", lambda tx: tx.update(number, owner=owner))
+        await self.run(
+            "Alice's update",
+            ("give", number, owner),
+            lambda tx: tx.update(number, owner=owner),
+        )
 
     async def ask_audit(self) -> None:
         """Add up all the balances."""
@@ -98,7 +120,7 @@ class BankServer(Node):
         async def work(tx: Transaction) -> str:
             return f"sum {await tx.total()}"
 
-        await self.run("Carol's audit", work)
+        await self.run("Carol's audit", ("audit",), work)
 
     async def ask_find(self, owner: str) -> None:
         """List the accounts of an owner, using the index."""
@@ -106,7 +128,13 @@ class BankServer(Node):
         async def work(tx: Transaction) -> str:
             return ", ".join(map(str, await tx.owned_by(owner))) or "none"
 
-        await self.run("Carol's search", work)
+        await self.run("Carol's search", ("find", owner), work)
+
+
+class AuditedServer(BankServer):
+    """Shows all of its transactions, so that checks can read them after a crash."""
+
+    watched = (*BankServer.watched, "requests", "answers")
 
 
 @invariant("All shards end a transaction in the same way.", cite="Gray 1978")
@@ -135,8 +163,8 @@ def IndexMatchesTable(state: State) -> str | None:
     stored = {key: value for shard in shards for key, value in shard.latest.items()}
     expected: Pairs = {}
     for key, value in stored.items():
-        if key.startswith("accounts/"):
-            expected |= encode(int(key.removeprefix("accounts/")), value)
+        if isinstance(value, Account):
+            expected |= encode(int(key.rpartition("/")[2]), value)
     wrong = sorted(stored.keys() ^ expected.keys())
     return f"the index and the table disagree about {wrong[0]}" if wrong else None
 
@@ -150,8 +178,75 @@ def TotalIsConstant(state: State) -> str | None:
     return None
 
 
+def transactions(sim: Simulation) -> Iterator[tuple[int, Request, str | None]]:
+    """Yield the start, the request and any answer of each audited transaction."""
+    for server in (sim.state["n1"], sim.state["n2"]):
+        for start, request in server.requests.items():
+            yield start, request, server.answers.get(start)
+
+
+def commit_times(sim: Simulation) -> dict[int, int]:
+    """Return the commit timestamp of each transaction that a shard has committed."""
+    shards = sim.state.watching("ended")
+    outcomes = [each for shard in shards for each in shard.ended.items()]
+    return {start: time for start, time in outcomes if time is not None}
+
+
+def accounts_at(sim: Simulation, time: float) -> dict[int, Account]:
+    """Run the transactions that had committed by a timestamp, one after another."""
+    requests = {start: request for start, request, _ in transactions(sim)}
+    owners = dict(OWNERS)
+    balances = dict.fromkeys(OWNERS, 100)
+    commits = [(at, start) for start, at in commit_times(sim).items() if at <= time]
+    for _, start in sorted(commits):
+        match requests[start]:
+            case ("transfer", source, target):
+                balances[source] -= 10
+                balances[target] += 10
+            case ("give", number, owner):
+                owners[number] = owner
+    return {number: Account(owners[number], balances[number]) for number in OWNERS}
+
+
+@invariant("The answers and the rows reflect exactly the committed transactions.")
+def ResultsMatchCommits(sim: Simulation) -> Iterator[str]:
+    """Compare with a serial run, since no writer here reads a row that it leaves."""
+    committed = commit_times(sim)
+    for start, request, answer in transactions(sim):
+        match request:
+            case ("find", owner):
+                snapshot = accounts_at(sim, start).items()
+                owned = [str(number) for number, row in snapshot if row.owner == owner]
+                expected = ", ".join(owned) or "none"
+            case ("transfer", source, target) if source != target:
+                expected = "committed" if start in committed else "aborted"
+            case _:
+                continue
+        if answer not in (None, expected):
+            task = " ".join(map(str, request))
+            yield f"T{start} ({task}) reports “{answer}” instead of “{expected}”"
+    if not still_prepared(sim):
+        for number, account in accounts_at(sim, inf).items():
+            key = row_key(number)
+            if (stored := sim.state[shard_of(key)].latest.get(key)) != account:
+                yield f"{key} holds {stored}, but the commits should leave {account}"
+
+
+def TransactionsSucceed(sim: Simulation) -> Iterator[str]:
+    """A transaction succeeds if it meets no conflict, fault or long delay."""
+    for start, (name, *_), answer in transactions(sim):
+        if answer in (None, "aborted"):
+            yield f"T{start} ({name}) has {answer or 'no result'}"
+
+
 def NothingStaysPrepared(sim: Simulation) -> list[str]:
     """In the end, no shard is waiting for an outcome."""
+    eventually(sim, lambda: not still_prepared(sim), within=PATIENCE, every=1.0)
+    return still_prepared(sim)
+
+
+def still_prepared(sim: Simulation) -> list[str]:
+    """Describe the transactions for whose outcome a shard is now waiting."""
     return [
         f"{shard.name} still holds the writes of T{start}"
         for shard in sim.state.watching("prepared")
@@ -160,12 +255,15 @@ def NothingStaysPrepared(sim: Simulation) -> list[str]:
 
 
 def bank(
-    design: type[Any] = Shard, seed: int | str = 1, link: Link = CONSTANT_LATENCY
+    design: type[Any] = Shard,
+    seed: int | str = 1,
+    link: Link = CONSTANT_LATENCY,
+    server: type[BankServer] = BankServer,
 ) -> Simulation:
     """Return three shards and two SQL servers, with a shard or transaction design."""
     is_shard = issubclass(design, Shard)
     shard = variant(design if is_shard else Shard, "Shard", mixins=[WatchedShard])
-    server = BankServer if is_shard else variant(BankServer, transaction_class=design)
+    server = server if is_shard else variant(server, transaction_class=design)
     invariants = (CommitsAreAtomic, IndexMatchesTable, TotalIsConstant)
     sim = Simulation(seed, network=link, invariants=invariants)
     sim.add("oracle", Oracle)
@@ -183,21 +281,52 @@ def scripted(text: str, design: type[Any] = Shard) -> Simulation:
     return sim
 
 
+def random_requests(rng: Random) -> tuple[str, str]:
+    """Return a transaction that writes, and one that reads."""
+    one, other = rng.choices(sorted(OWNERS), k=2)
+    owner = rng.choice(["alice", "bob", "bobby"])  # One name is a prefix of another.
+    write = rng.choice([f"transfer {one} {other}", f"give {one} {owner}"])
+    return write, rng.choice(["audit", f"find {owner}", "find bob"])
+
+
 def random_run(seed: int | str, design: type[Any] = Shard) -> Simulation:
     """Run random transactions with lost messages, a pause, and a crash for good."""
-    sim = bank(design, seed, Link(LogNormal(0.007, 0.5), loss=0.02))
-    rng = sim.world.rng_for("workload")
-    for _ in range(12):
-        one, other = rng.sample(sorted(OWNERS), 2)
-        owner = OWNERS[other]
-        requests = [f"transfer {one} {other}", f"give {one} {owner}", "audit"]
-        server = rng.choice(["n1", "n2"])
-        sim.apply(script(f"{rng.random():.3f} {server} {rng.choice(requests)}"))
+    rng = Random(seed)
+    link = Link(LogNormal(0.007, rng.choice((0.5, 1.0))), loss=0.02)
+    sim = bank(design, seed, link, AuditedServer)
+    for _ in range(8):
+        time = rng.random()
+        for request in random_requests(rng):
+            sim.apply(script(f"{time:.3f} {rng.choice(['n1', 'n2'])} {request}"))
+            time += 0.1 * rng.random()
     paused = rng.random()
     sim.at(paused).pause("n2")
     sim.at(paused + 0.2 * rng.random()).resume("n2")
-    sim.at(rng.random()).crash("n1")
+    crash = rng.random()
+    sim.at(crash).crash("n1")
+    if rng.random() < 0.3:  # The first attempts to resolve a transaction fail.
+        sim.at(crash).isolate(SHARDS[0])
+        sim.at(crash + 0.3).heal()
     return sim
 
 
-MINIMAL_SWEEP = Sweep(random_run, 4.0, NothingStaysPrepared, work=Delivers("Outcome"))
+def calm_run(seed: int | str) -> Simulation:
+    """Run one writer at a time, without faults, and a reader during each commit."""
+    rng = Random(seed)
+    sim = bank(seed=seed, server=AuditedServer)
+    for second in range(6):
+        write, read = random_requests(rng)
+        later = second + 0.1 * rng.random()
+        sim.apply(script(f"{second} n1 {write}; {later:.3f} n2 {read}"))
+    return sim
+
+
+MINIMAL_SWEEP = Sweep(
+    random_run,
+    4.0,
+    (ResultsMatchCommits, NothingStaysPrepared),
+    work=Delivers("Outcome"),
+)
+CALM_SWEEP = Sweep(
+    calm_run, 7.0, (ResultsMatchCommits, TransactionsSucceed), work=Delivers("Outcome")
+)

@@ -1,4 +1,4 @@
-"""Measures how much work the optimizer saves, and how wrong its estimates are."""
+"""Tables with correlated columns, on which the optimizer's estimates are wrong."""
 
 from __future__ import annotations
 
@@ -9,24 +9,11 @@ from lessons.storage.sql_engine import RULES, Database, SqlResult
 from lessons.storage.sql_engine.access_paths import use_index_joins
 from lessons.storage.sql_engine.cost_model import Estimator
 from lessons.storage.sql_engine.study.checks.scenarios import (
-    chain,
     new_database,
-    sql_values,
 )
+from lessons.storage.sql_engine.study.checks.workload import sql_values
 
 PEOPLE = 1024
-
-
-def chain_join_work(tables: int) -> tuple[int, int]:
-    """Return the rows emitted for a chain join, without and with the optimizer."""
-    db, query = chain(tables, rows=6)
-    unoptimized = Database(db.engine, rules=())
-    return rows_emitted(unoptimized.run(query)), rows_emitted(db.run(query))
-
-
-def rows_emitted(result: SqlResult) -> int:
-    """Return the total number of rows emitted by all operators."""
-    return sum(result.counts.values())
 
 
 @cache
@@ -69,13 +56,6 @@ def estimated_rows(result: SqlResult) -> float:
     """Return the optimizer's estimate of the number of rows that a query returned."""
     assert result.plan is not None
     return Estimator(result.plan).rows(result.plan)
-
-
-def estimated_and_actual(tables: int) -> tuple[float, int]:
-    """Return the estimated and the actual number of rows of the ``friends`` query."""
-    db, query = friends(tables)
-    result = db.run(query)
-    return estimated_rows(result), result.count
 
 
 def misestimated_join() -> dict[str, tuple[SqlResult, int]]:

@@ -7,8 +7,12 @@ from collections import Counter
 from lessons.real import client, if_installed, postgres
 from lessons.storage.sql_engine import Database
 from lessons.storage.sql_engine.study.checks.naive import UnconditionalPushdown
-from lessons.storage.sql_engine.study.checks.scenarios import shop, sql_values
-from lessons.storage.sql_engine.study.checks.workload import CREATE, QueryGenerator
+from lessons.storage.sql_engine.study.checks.scenarios import shop
+from lessons.storage.sql_engine.study.checks.workload import (
+    CREATE,
+    QueryGenerator,
+    sql_values,
+)
 from lessons.storage.sql_engine.study.experiments import estimated_rows, friends
 from lessons.viz import table, verdict
 from lessons.viz.table import Table, Verdict

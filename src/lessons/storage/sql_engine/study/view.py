@@ -5,10 +5,6 @@ from __future__ import annotations
 from collections.abc import Mapping
 from typing import TYPE_CHECKING
 
-from lessons.storage.sql_engine.study.experiments import (
-    chain_join_work,
-    estimated_and_actual,
-)
 from lessons.viz import figure
 from lessons.viz.draw import Arrow, Box, Column, Content, Row
 
@@ -30,16 +26,15 @@ def branch(box: Box, key: str, subtrees: Mapping[str, Content]) -> Content:
     return Column([box, inputs, arrows], gap=20)
 
 
-def savings_picture() -> Picture:
-    """Plot the work that the optimizer saves, and the error of its estimates."""
+def savings_picture(
+    work: Mapping[int, list[int]], errors: Mapping[int, float]
+) -> Picture:
+    """Plot the work without and with the optimizer, and its error, by table count."""
     from matplotlib import pyplot
 
-    chains = range(2, 6)
-    written, optimized = zip(*map(chain_join_work, chains), strict=True)
-    joins = range(1, 5)
-    errors = [
-        actual / estimate for estimate, actual in map(estimated_and_actual, joins)
-    ]
+    chains = list(work)
+    written, optimized = zip(*work.values(), strict=True)
+    joins = list(errors)
     fig, (left, right) = pyplot.subplots(1, 2, figsize=(8, 3.2), layout="constrained")
     left.semilogy(chains, written, "s--", color="#d55e00", label="as written")
     left.semilogy(chains, optimized, "o-", color="#0072b2", label="optimized")
@@ -47,9 +42,9 @@ def savings_picture() -> Picture:
     left.legend()
     predicted = [2**tables for tables in joins]
     right.semilogy(joins, predicted, "s--", color="#777777", label="predicted")
-    right.semilogy(joins, errors, "o-", color="#0072b2", label="measured")
+    right.semilogy(joins, [*errors.values()], "o-", color="#0072b2", label="measured")
     right.set(xlabel="tables joined", ylabel="actual / estimated rows", xticks=joins)
-    right.set_ylim(1, 100)
+    right.set_ylim(1, max(100, *errors.values()))
     right.legend()
     return figure(
         fig,

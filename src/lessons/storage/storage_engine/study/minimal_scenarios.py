@@ -24,7 +24,7 @@ class TreeServer(Node):
     watched = ("rows",)
 
     def start(self) -> None:
-        self.tree = LsmTree(self.disk, memtable_size=3, max_tables=2)
+        self.tree = LsmTree(self.disk)
 
     @property
     def rows(self) -> dict[str, str]:

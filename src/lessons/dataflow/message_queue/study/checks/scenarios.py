@@ -32,7 +32,10 @@ from lessons.dataflow.message_queue.study.checks.workload import (
 )
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
     AtLeastOnce,
+    RecordsAreDelivered,
+    SurvivesAnotherCrash,
     crashing_consumer,
+    race,
     random_faults,
 )
 from lessons.sim import DiskModel, Exponential, Link, Nemesis, Simulation
@@ -224,7 +227,10 @@ SWEEPS = {
         operations=("users",),
         aimed=True,
     ),
-    "minimal": Sweep(random_faults, until=2.5, aimed=True, work=Succeeds("process")),
+    "minimal": Sweep(
+        random_faults, 2.5, (AtLeastOnce, RecordsAreDelivered), aimed=True
+    ),
+    "minimal_races": Sweep(race, 1.8, (AtLeastOnce, SurvivesAnotherCrash)),
     "two_replicas": Sweep(
         two_replicas,
         2.5,
@@ -233,6 +239,7 @@ SWEEPS = {
         work=Succeeds("send"),
     ),
     "consumer": Sweep(
-        crashing_consumer, 6.0, AtLeastOnce, aimed=True, work=Succeeds("process")
+        crashing_consumer, 3.0, (AtLeastOnce, RecordsAreDelivered), aimed=True
     ),
 }
+LISTING_SWEEPS = {"minimal_races": 18, "minimal": 35, "consumer": 10}

@@ -50,7 +50,10 @@ from lessons.storage.distributed_sql.study.checks.world import (
     database,
     live_nodes,
 )
-from lessons.storage.distributed_sql.study.minimal_scenarios import MINIMAL_SWEEP
+from lessons.storage.distributed_sql.study.minimal_scenarios import (
+    CALM_SWEEP,
+    MINIMAL_SWEEP,
+)
 
 REPLICATED = partitioned([("s1", "s2", "s3"), ("s4", "s3", "s2")], "range", [2])
 THREE_SERVERS = partitioned([("s1", "s2", "s3"), ("s2", "s3", "s1")], "range", [2])
@@ -409,6 +412,8 @@ SWEEPS["paged_reads"] = Sweep(
     work=Delivers("RowsLocked"),
 )
 SWEEPS["minimal"] = MINIMAL_SWEEP
+SWEEPS["minimal_calm"] = CALM_SWEEP
 SWEEPS["cascade"] = Sweep(
     cascading_crashes, 3.5, CommittedWritesSurvive, work=Succeeds("sql")
 )
+LISTING_SWEEPS = {"minimal_calm": 15, "minimal": 200}

@@ -102,7 +102,9 @@ class CommitRun:
         sim.apply(script("; ".join(steps)))
         if plan.lost:
             self._lose_messages()
-        self.trace = sim.run(1.0)
+        sim.run(1.0)
+        self.is_stuck = bool(NothingStaysPrepared(sim))  # This may run it further.
+        self.trace = sim.trace
         self.state = sim.state
         self.messages = [
             sent
@@ -156,9 +158,7 @@ class CommitRun:
         return [
             InvariantStatus.of(CommitsAreAtomic, not CommitsAreAtomic(self.state)),
             InvariantStatus.of(IndexMatchesTable, not IndexMatchesTable(self.state)),
-            InvariantStatus.of(
-                NothingStaysPrepared, not NothingStaysPrepared(self.sim)
-            ),
+            InvariantStatus.of(NothingStaysPrepared, not self.is_stuck),
         ]
 
     def story(self) -> tuple[str, str]:
@@ -167,7 +167,7 @@ class CommitRun:
         if problem := CommitsAreAtomic(self.state):
             reason = "a shard acted on an outcome that s1 had not recorded"
             return f"{problem}, because {reason}.", "failed"
-        if NothingStaysPrepared(self.sim):
+        if self.is_stuck:
             return "n1's outcome never arrives, so the writes stay prepared.", "failed"
         if self.rolled_forward:
             return (

@@ -11,7 +11,7 @@ FINISH_TIMEOUT = 60.0  # Further seconds in which the clients must finish.
 
 
 def clients_finish(sim: Simulation) -> str | None:
-    """Check that every client completes its operations after the last fault."""
+    """Every client completes its operations after the last fault."""
     while (
         sim.violation is None
         and sim.now < FAULT_DURATION + FINISH_TIMEOUT

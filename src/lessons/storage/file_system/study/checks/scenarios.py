@@ -195,6 +195,7 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": minimal_scenarios.SWEEP,
+    "minimal_races": minimal_scenarios.RACE_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),
@@ -205,3 +206,4 @@ SWEEPS = {
     "renames": Sweep(random_renames, 0.6, work=something_is_done),
     "overlaps": Sweep(overlapping_writes, 1.3, work=something_is_done),
 }
+LISTING_SWEEPS = {"minimal_races": 33, "minimal": 35}

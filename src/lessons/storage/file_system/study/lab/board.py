@@ -2,7 +2,9 @@
 
 from __future__ import annotations
 
+from copy import copy
 from itertools import groupby
+from math import inf
 from typing import Literal, cast
 
 from lessons.lab import (
@@ -16,6 +18,7 @@ from lessons.lab import (
 )
 from lessons.minimal.file_system import (
     CHUNK_SIZE,
+    LEASE_DURATION,
     TIMEOUT,
     Apply,
     Chunk,
@@ -36,7 +39,6 @@ from lessons.storage.file_system.study.lab.view import FilePicture
 from lessons.storage.file_system.study.minimal_scenarios import (
     PATH,
     SERVERS,
-    NoLeaseServer,
     as_text,
     cluster,
 )
@@ -52,8 +54,9 @@ WORDS = (
     "lapwings",
     "pheasant",
 )
-SETTLE_TIME = 0.6  # Seconds after each action, in which a lease can expire.
-WRITE_TIMEOUT = 1.0
+#: Seconds after each action, in which a lease can expire unless it is very long.
+SETTLE_TIME = min(LEASE_DURATION, 5.0) + 0.1
+WRITE_TIMEOUT = SETTLE_TIME + 4 * TIMEOUT
 #: The word for each message of a read or a write, and for those of a heartbeat.
 TRANSFER_STEPS: dict[type, str] = {
     PushData: "push",
@@ -78,14 +81,17 @@ class FileBoard(Board):
         self.down: set[str] = set()
         self.cut: set[str] = set()
         self.replicas: dict[str, dict[int, Replica]] = {}
-        self.uses_leases = design is not NoLeaseServer
+        expired = copy(cast(ChunkServer, self.sim.node("c1")))
+        expired.lease_until = -inf
+        self.uses_leases = not expired.is_current(1)
         self.acknowledged: dict[int, str] = {}
         self.writes = 0
         self.served_stale = False
         self.refused_current = False
         self.ask_write(0)
         self.ask_write(1)
-        self.caption = "Alice has written two chunks. Each has three replicas."
+        count = len(self.chunk(0).servers)
+        self.caption = f"Alice has written two chunks, each to {count} of the servers."
 
     def chunk(self, index: int) -> Chunk:
         """Return the master's metadata for a chunk."""
@@ -147,7 +153,7 @@ class FileBoard(Board):
         """Let Alice overwrite a chunk with the next word."""
         refuse_unless(index in (0, 1), "index", index, "0 or 1")
         self._begin()
-        word = WORDS[self.writes % len(WORDS)]
+        word = WORDS[self.writes % len(WORDS)][:CHUNK_SIZE]
         self.writes += 1
         alice = cast(FileClient, self.sim.node("alice"))
         write = alice.write(PATH, index * CHUNK_SIZE, word.encode())

@@ -1,4 +1,4 @@
-"""Example databases: a shop, a payroll and a chain of tables."""
+"""Example databases, and the sweep of random queries."""
 
 from __future__ import annotations
 
@@ -6,6 +6,8 @@ from collections.abc import Callable, Iterable
 
 from lessons.node import MemoryDisk
 from lessons.storage.sql_engine import Database
+from lessons.storage.sql_engine.study.checks.workload import sql_values
+from lessons.storage.sql_engine.study.minimal_checks import QUERY_SWEEP
 from lessons.storage.storage_engine import Engine
 
 DatabaseClass = Callable[[Engine], Database]
@@ -27,14 +29,6 @@ def new_database(database_class: DatabaseClass, statements: Iterable[str]) -> Da
     for statement in statements:
         db.run(statement)
     return db
-
-
-def sql_values(rows: Iterable[Iterable[object]]) -> str:
-    """Format rows for a VALUES clause, with None as NULL."""
-    return ", ".join(
-        f"({', '.join('NULL' if each is None else repr(each) for each in row)})"
-        for row in rows
-    )
 
 
 def shop(database_class: DatabaseClass = Database, orders: int = 300) -> Database:
@@ -81,3 +75,7 @@ def chain(
     where = " AND ".join([*predicates, "t1.id = 3"])
     query = f"SELECT t{tables}.next FROM {sources} WHERE {where}"
     return new_database(database_class, [*statements, "ANALYZE"]), query
+
+
+SWEEPS = {"minimal_inputs": QUERY_SWEEP}
+LISTING_SWEEPS = {"minimal_inputs": 600}

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterable
 from random import Random
 from typing import NamedTuple
 
@@ -15,6 +16,14 @@ CREATE = (
     "CREATE TABLE b (id INTEGER PRIMARY KEY, x INTEGER, a_id INTEGER)",
     "CREATE TABLE c (id INTEGER PRIMARY KEY, y INTEGER, b_id INTEGER)",
 )
+
+
+def sql_values(rows: Iterable[Iterable[object]]) -> str:
+    """Format rows for a VALUES clause, with None as NULL."""
+    return ", ".join(
+        f"({', '.join('NULL' if each is None else repr(each) for each in row)})"
+        for row in rows
+    )
 
 
 class Query(NamedTuple):

@@ -37,10 +37,12 @@ class PowerCutCheck:
     Attributes:
         steps: The steps of a ``ModelTester``, separated by "; ".
         options: The engine's options.
+        twice: Whether the power may fail again, during that recovery and write.
     """
 
     steps: str
     options: EngineOptions = SMALL
+    twice: bool = False
 
     def __call__(self, engine_class: EngineClass) -> tuple[str, ...]:
         """Return the name of the first invariant that is violated, if any."""
@@ -76,7 +78,8 @@ class PowerCutCheck:
         acked: int,
     ) -> tuple[str, str] | None:
         """Return the invariant that recovery from a crash violates, and the reason."""
-        disk = crash.disk()
+        disk = RecordingDisk()
+        disk.seen = crash.disk().seen
         engine = engine_class(disk, options=self.options)
         rows = dict(engine.scan())
         found = f"recovery finds {_format(rows)}"
@@ -94,6 +97,13 @@ class PowerCutCheck:
         if later != rows | {b"z": b"9"}:
             reason = f"{found}, but after writing z=9 it finds {_format(later)}"
             return "PrefixConsistent", reason
+        for second in crashes(disk.record, crash.contents) if self.twice else ():
+            last = dict(engine_class(second.disk(), options=self.options).scan())
+            if last not in (rows, later):
+                return "PrefixConsistent", (
+                    f"{found}, but after a second cut while writing z=9 ({second}) "
+                    f"it finds {_format(last)}"
+                )
         return None
 
 

@@ -65,11 +65,11 @@ class TreeCheck:
 
     def __call__(self, design: type[LsmTree]) -> tuple[str, ...]:
         """Return the name of the first invariant that is violated, if any."""
-        return PowerCutCheck(self.steps)(as_engine(design))
+        return PowerCutCheck(self.steps)(as_engine(design, max_tables=2))
 
     def failure(self, design: type[LsmTree]) -> Failure | None:
         """Describe the first power cut from which the design does not recover."""
-        result = PowerCutCheck(self.steps).run(as_engine(design))
+        result = PowerCutCheck(self.steps).run(as_engine(design, max_tables=2))
         reason = (
             f"after “{self.steps}” and a power cut ({result.crash}), {result.reason}"
         )

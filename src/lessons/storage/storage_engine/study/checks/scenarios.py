@@ -15,6 +15,7 @@ from lessons.storage.storage_engine.study.checks.workload import (
     Reader,
     Writer,
 )
+from lessons.storage.storage_engine.study.minimal_checks import SCRIPT_SWEEP
 from lessons.storage.storage_engine.study.minimal_scenarios import power_cuts
 from lessons.storage.storage_engine.study.view import OpenEngine, WatchedEngine
 
@@ -86,7 +87,7 @@ def sync_errors(seed: int) -> Simulation:
 
 
 def AllWritesComplete(sim: Simulation) -> str | None:
-    """Check that every writer has finished, and has read back its final state."""
+    """Every writer finishes, and reads back its final state."""
     unfinished = [
         writer.name
         for writer in sim.state.watching("states")
@@ -100,4 +101,6 @@ SWEEPS = {
     "minimal": Sweep(power_cuts, until=1.0, final_checks=AllWritesComplete),
     "sync_errors": Sweep(sync_errors, 1.5, AllWritesComplete, aimed=True),
     "inputs": INPUT_SWEEP,
+    "minimal_inputs": SCRIPT_SWEEP,
 }
+LISTING_SWEEPS = {"minimal_inputs": 50}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator, Mapping, Sequence
+from functools import partial
 from math import inf
 from typing import ClassVar, TypeVar
 
@@ -33,7 +34,7 @@ class ModelTester:
 
     The steps are ``put x 1``, ``put_unsynced x 1``, ``delete x``, ``flush``,
     ``auto_compact`` (run the compactions that are due), ``compact`` (compact
-    everything), ``snapshot s`` and ``close s``.
+    everything), ``snapshot s``, ``close s``, ``batch x=1 y=2`` and ``reopen``.
 
     Attributes:
         states: The expected rows at the start and after each write.
@@ -44,7 +45,8 @@ class ModelTester:
         self, engine_class: EngineClass, disk: Disk, options: EngineOptions = SMALL
     ) -> None:
         self.disk = disk
-        self.engine = engine_class(disk, options=options)
+        self._open = partial(engine_class, disk, options=options)
+        self.engine = self._open()
         self.states: list[Rows] = [dict(self.engine.scan())]
         self.acked = 0
         self.snapshots: dict[str, tuple[Snapshot, Rows]] = {}
@@ -66,6 +68,16 @@ class ModelTester:
         batch = WriteBatch()
         batch.delete(key.encode())
         self._write(batch, sync=True)
+
+    def _batch(self, *pairs: str) -> None:
+        batch = WriteBatch()
+        for pair in pairs:
+            key, value = pair.encode().split(b"=")
+            batch.put(key, value)
+        self._write(batch, sync=True)
+
+    def _reopen(self) -> None:
+        self.engine = self._open()
 
     def _write(self, batch: WriteBatch, sync: bool) -> None:
         rows = {**self.states[-1], **batch.rows}
@@ -97,7 +109,7 @@ class ModelTester:
         keys = {key for state in self.states for key in state}
         rows = self.states[-1]
         gets_match = all(self.engine.get(key) == rows.get(key) for key in keys)
-        if not gets_match or dict(self.engine.scan()) != rows:
+        if not gets_match or list(self.engine.scan()) != sorted(rows.items()):
             yield "MatchesModel"
         if any(dict(view.scan()) != then for view, then in self.snapshots.values()):
             yield "SnapshotStable"
