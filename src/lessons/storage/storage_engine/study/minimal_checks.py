@@ -27,7 +27,7 @@ class _Adapter:
         tree_class: type[LsmTree],
         disk: Disk,
         options: EngineOptions,
-        **sizes: int,
+        sizes: dict[str, int],
     ) -> None:
         self._tree = tree_class(disk, **sizes)
         self.flush = self._tree.flush
@@ -56,7 +56,7 @@ def as_engine(tree_class: type[LsmTree], **sizes: int) -> EngineClass:
 
     ``sizes`` are passed to its constructor.
     """
-    return cast(EngineClass, partial(_Adapter, tree_class, **sizes))
+    return cast(EngineClass, partial(_Adapter, tree_class, sizes=sizes))
 
 
 def random_script(seed: int, length: int = 10) -> str:
