@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+import re
 from importlib import import_module
 from typing import Any
 
 import pytest
 
-from lessons.chapters import full_name, listing_module
+from lessons.chapters import declaration, full_name, listing_module
+from lessons.classroom.editing import MAGIC
 from lessons.node import ProtocolUsageError
+from lessons.page.dependencies import prerequisites
 from lessons.viz import play
 from tests.edits import sources
 
@@ -19,19 +22,29 @@ EXPERIMENTS = {
     "transactions": "Teller",
     "locks": "Author",
     "failure_detection": "NoSuspicion",
+    "replicated_kv": "Shopper",
+    "byzantine": "Liar",
+    "distributed_sql": "SqlServer",
+    "file_system": "User",
+    "message_queue": "Checkout",
+    "gateway": "Server",
 }
 
 
 def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
-    """Run a changed experiment, and return its variables and the chapter's views."""
+    """Run a changed experiment, and return its variables."""
     heading = f"class {EXPERIMENTS[chapter]}("
     (cell,) = [text for text in sources(chapter, "code") if heading in text]
+    original = cell
     for old, new in changes.items():
         assert old in cell
         cell = cell.replace(old, new)
     name = full_name(chapter) or chapter
-    views = import_module(f"lessons.{name.replace('/', '.')}.study.view")
-    names = vars(views) | vars(import_module(listing_module(name)))
+    names = dict(vars(import_module(listing_module(name))))
+    code = sources(chapter, "code")
+    for step in prerequisites(code[: code.index(original)], original):
+        if not step.source.startswith(MAGIC):
+            exec(step.source, names)
     exec(cell, names)
     return names
 
@@ -46,6 +59,12 @@ def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
         ("locks", ", WatchedServer", ", LockServer"),
         ("locks", "(WatchedClient", "(LeaseClient"),
         ("failure_detection", "(WatchedMember", "(SwimNode"),
+        ("replicated_kv", ", Audited)", ", KVServer)"),
+        ("byzantine", " Drawn\n    sim", " Replica\n    sim"),
+        ("distributed_sql", ", WatchedShard, ", ", Shard, "),
+        ("file_system", ", WatchedServer)", ", ChunkServer)"),
+        ("message_queue", ", WatchedBroker)", ", Broker)"),
+        ("gateway", ", WatchedGateway, ", ", Gateway, "),
     ],
 )
 def test_an_invariant_that_sees_nothing_names_the_class_to_use(
@@ -53,7 +72,8 @@ def test_an_invariant_that_sees_nothing_names_the_class_to_use(
 ) -> None:
     with pytest.raises(ProtocolUsageError, match="would check nothing") as raised:
         adapted(chapter, {watched: plain})
-    assert f"use {watched.lstrip(', (')}" in str(raised.value)
+    name, *_ = re.findall(r"\w+", watched)
+    assert f"use {name}" in str(raised.value)
 
 
 @pytest.mark.parametrize(
@@ -70,7 +90,8 @@ def test_the_picture_shows_the_experiment(
     chapter: str, changes: dict[str, str], view: str, drawn: str
 ) -> None:
     names = adapted(chapter, changes)
-    assert drawn in str(play(names["sim"].trace, **names[view]).scene.document())
+    picture = declaration(full_name(chapter) or chapter, "view", view)
+    assert drawn in str(play(names["sim"].trace, **picture).scene.document())
 
 
 def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:

@@ -1,7 +1,7 @@
 """Check each key separately.
 
 In the history of a key-value store, an operation's first argument is its key: a write
-has the arguments `(key, value)`, a read `(key,)`, and a compare-and-swap
+has the arguments `(key, value)`, a read `(key,)`, and a compare-and-set
 `(key, expected, new)`. Every key starts at 0.
 
 Write `broken_keys(history)`, which uses `Checker` to return the set of keys whose

@@ -168,7 +168,7 @@ class CounterWorkload(Workload):
 
 
 class LinKVWorkload(Workload):
-    """A linearizable key-value store with read, write and compare-and-swap."""
+    """A linearizable key-value store with read, write and compare-and-set."""
 
     def request(self, rng: Random, number: int) -> Request:
         """Return a request, using few values so that comparisons often succeed."""

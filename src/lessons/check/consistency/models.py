@@ -133,7 +133,7 @@ class Register(Model):
 
 
 class CASRegister(Register):
-    """A register that also has compare-and-swap.
+    """A register that also has compare-and-set.
 
     ``cas(old, new)`` writes ``new`` and returns True if the value is ``old``. Otherwise
     it returns False.
@@ -227,7 +227,7 @@ class KeyValue(Model):
 
 
 def swapped(state: Any, old: Any, new: Any) -> tuple[Any, bool]:
-    """Return the state after a compare-and-swap, and whether it succeeded."""
+    """Return the state after a compare-and-set, and whether it succeeded."""
     return (new, True) if exact(state) == exact(old) else (state, False)
 
 

@@ -30,7 +30,7 @@ class Event:
 
 
 def jepsen_etcd(text: str) -> RecordedHistory:
-    """Parse a Jepsen log of a compare-and-swap register.
+    """Parse a Jepsen log of a compare-and-set register.
 
     Lines look like ``INFO  jepsen.util - 3 :invoke :cas [1 2]``: an optional log
     prefix, then the process, type, function and value. The function is ``:read``,

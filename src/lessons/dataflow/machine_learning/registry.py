@@ -256,7 +256,7 @@ class ModelRegistry:
     ) -> T:
         """Apply a method of ``RegisteredModel`` atomically, and return its result.
 
-        This uses compare-and-swap, and starts again if another writer interferes.
+        This uses compare-and-set, and starts again if another writer interferes.
         """
         key = f"models/{checked('model', model)}"
         while True:

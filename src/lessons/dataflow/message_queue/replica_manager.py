@@ -1,7 +1,7 @@
 """Leader election, ISR management and follower fetching.
 
 There is no controller. Brokers change a partition's leader and in-sync replicas (ISR)
-by compare-and-swap in the metadata store. Compare PacificA (Lin et al. 2008).
+by compare-and-set in the metadata store. Compare PacificA (Lin et al. 2008).
 """
 
 from __future__ import annotations
@@ -289,7 +289,7 @@ class ReplicaManager(KVClient):
     async def update_topic(
         self, topic: Topic, partitions: tuple[PartitionState, ...]
     ) -> None:
-        """Update a topic by compare-and-swap. The result arrives through the watch."""
+        """Update a topic by compare-and-set. The result arrives through the watch."""
         if topic.name in self.pending:
             return
         new = self.pending[topic.name] = replace(topic, partitions=partitions)

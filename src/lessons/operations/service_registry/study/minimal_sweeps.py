@@ -28,7 +28,10 @@ SLOWNESS = min(10, max(1, TTL / 30, HEARTBEAT_INTERVAL / 10, LONG_POLL / 10))
 LOSSY = Link(Uniform(0.005, 0.05), loss=0.02, duplicate=0.05)
 
 
-@invariant("A restart of the registry does not empty a cache.")
+@invariant(
+    "A restart of the registry does not empty a cache.",
+    needs={"mode": "watched(Registry)", "lost": "watched(DiscoveryClient)"},
+)
 class CacheNeverEmpty(invariants.CacheNeverEmpty):
     """Excuses a cache that follows a log from which instances have been removed."""
 

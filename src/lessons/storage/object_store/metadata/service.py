@@ -1,4 +1,4 @@
-"""The metadata service: an ordered map with range scans and compare-and-swap.
+"""The metadata service: an ordered map with range scans and compare-and-set.
 
 It runs on a single node, or on the replicated key-value store.
 """

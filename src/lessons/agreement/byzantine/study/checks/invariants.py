@@ -9,7 +9,10 @@ from lessons.sim import Simulation, State
 RECOVERY_SECONDS = 40
 
 
-@invariant("No two correct replicas execute different requests in the same slot.")
+@invariant(
+    "No two correct replicas execute different requests in the same slot.",
+    needs={"log": "Drawn"},
+)
 class ByzantineAgreement:
     """Remembers the first execution in each slot, even across crashes."""
 
@@ -47,7 +50,10 @@ class UniquePrepared:
         return None
 
 
-@invariant("A correct replica executes only null or a request that a client signed.")
+@invariant(
+    "A correct replica executes only null or a request that a client signed.",
+    needs={"log": "Drawn"},
+)
 class RequestValidity:
     """Checks the signature of each executed request once."""
 

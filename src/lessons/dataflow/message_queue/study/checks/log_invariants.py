@@ -25,6 +25,7 @@ if TYPE_CHECKING:
 @invariant(
     "Two replicas are identical below the lower of their high watermarks.",
     cite="Kreps 2011",
+    needs={"log": "WatchedBroker"},
 )
 class ReplicasAgreeBelowWatermark:
     """Compares each record that a watermark passes with the first one seen there."""
@@ -77,7 +78,9 @@ class LeaderInvariant:
 
 
 @invariant(
-    "A committed record keeps its offset in every later leader's log.", cite="KIP-101"
+    "A committed record keeps its offset in every later leader's log.",
+    cite="KIP-101",
+    needs={"log": "WatchedBroker"},
 )
 class CommittedRecordsSurvive(LeaderInvariant):
     """Remembers each committed record, and how far each epoch has committed."""
