@@ -119,5 +119,6 @@ def test_a_node_that_never_restarted_points_to_the_violation() -> None:
 
 def test_a_picture_says_which_node_it_misses() -> None:
     names = adapted("locks", {'"bob"': '"carol"', "4.0": "0.3"})
+    view = declaration("agreement/locks", "view", "LEASE_VIEW")
     with pytest.raises(KeyError, match="there is no node 'bob'"):
-        play(names["trace"], **names["LEASE_VIEW"]).scene.document()
+        play(names["trace"], **view).scene.document()

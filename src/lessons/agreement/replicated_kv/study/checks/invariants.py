@@ -55,7 +55,6 @@ class NewItems:
     "No request is applied twice, so a request that is retried until it succeeds "
     "is applied exactly once.",
     cite="Ongaro's thesis, section 6.3",
-    needs={"effects": "Audited"},
 )
 class ExactlyOnce:
     """This checks "at most once"; ``AllOperationsComplete`` checks progress."""
@@ -79,7 +78,6 @@ class ExactlyOnce:
 @invariant(
     "Replicas that have applied the same entries have the same state.",
     cite="Schneider 1990",
-    needs={"effects": "Audited"},
 )
 class SameState:
     """Compares the replicas' state digests at each log index."""

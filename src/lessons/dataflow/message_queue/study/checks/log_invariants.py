@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from lessons.check import invariant
+from lessons.check import invariant, variant
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.message_queue.study.checks.observation import (
     Acknowledgement,
@@ -25,7 +25,6 @@ if TYPE_CHECKING:
 @invariant(
     "Two replicas are identical below the lower of their high watermarks.",
     cite="Kreps 2011",
-    needs={"log": "WatchedBroker"},
 )
 class ReplicasAgreeBelowWatermark:
     """Compares each record that a watermark passes with the first one seen there."""
@@ -78,9 +77,7 @@ class LeaderInvariant:
 
 
 @invariant(
-    "A committed record keeps its offset in every later leader's log.",
-    cite="KIP-101",
-    needs={"log": "WatchedBroker"},
+    "A committed record keeps its offset in every later leader's log.", cite="KIP-101"
 )
 class CommittedRecordsSurvive(LeaderInvariant):
     """Remembers each committed record, and how far each epoch has committed."""
@@ -184,9 +181,13 @@ class OnlyOldRecordsExpire:
         return None
 
 
-LOG_INVARIANTS = (
+ANY_LOG = (
     CommittedRecordsSurvive,
     ReplicasAgreeBelowWatermark,
     NoAcknowledgedRecordLost,
     NoDuplicateRecords,
+)
+#: The same for the listing, whose brokers are seen only through a watched field.
+LOG_INVARIANTS = tuple(
+    variant(each, needs={"log": "WatchedBroker"}) for each in ANY_LOG
 )
