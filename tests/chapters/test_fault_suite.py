@@ -104,7 +104,8 @@ def test_the_checks_with_a_broken_link_notice_when_work_stops(chapter: str) -> N
 
 
 def test_every_chapter_with_a_sweep_declares_the_suite() -> None:
-    assert set(SUITES) == {
+    # Isolation leaves crashes and lost messages to Transactions and Distributed SQL.
+    assert {*SUITES, "agreement/isolation"} == {
         chapter
         for chapter in chapters_declaring("checks.scenarios", "SWEEPS")
         for sweep in declaration(chapter, "checks.scenarios", "SWEEPS").values()
