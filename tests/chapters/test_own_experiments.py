@@ -28,6 +28,7 @@ EXPERIMENTS = {
     "file_system": "User",
     "message_queue": "Checkout",
     "gateway": "Server",
+    "service_registry": "TrustsSnapshots",
 }
 
 
@@ -64,6 +65,7 @@ def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
         ("distributed_sql", ", WatchedShard, ", ", Shard, "),
         ("file_system", ", WatchedServer)", ", ChunkServer)"),
         ("message_queue", ", WatchedBroker)", ", Broker)"),
+        ("service_registry", "watched(Registry)", "Registry"),
         ("gateway", ", WatchedGateway, ", ", Gateway, "),
     ],
 )

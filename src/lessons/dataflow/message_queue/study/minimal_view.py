@@ -11,7 +11,7 @@ from lessons.dataflow.message_queue.study.table import (
     StoreEvent,
 )
 from lessons.minimal import message_queue as minimal
-from lessons.trace import Changed, Fired, Invoked, Returned
+from lessons.trace import Changed, Delivered, Fired, Invoked, Returned
 from lessons.viz import Style
 from lessons.viz.draw import (
     Box,
@@ -171,6 +171,8 @@ def narrate(event: object) -> str:
             return f"starts to {name} {value}"
         case Returned():
             return "has finished"
+        case Delivered(message=minimal.PartitionState(epoch=epoch, leader=leader)):
+            return f"hears that {leader or 'no broker'} leads in epoch {epoch}"
         case Fired():
             return "continues"
         case Changed(after={"events": _, "drawn": _}):
