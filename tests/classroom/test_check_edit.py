@@ -58,6 +58,12 @@ def test_a_pass_names_its_runs_and_properties(
     assert "mine" not in printed
 
 
+def test_an_edit_may_write_to_standard_output() -> None:
+    assert (
+        report("__import__('sys').stdout.write('x') > 0", ELECTION).outcome == "passed"
+    )
+
+
 def test_lost_progress_is_described_but_not_played() -> None:
     found = report("False", ELECTION)
     assert "had not happened after 1 s: “A leader is elected.”" in found.text()

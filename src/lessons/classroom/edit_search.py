@@ -11,6 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager, redirect_stdout, suppress
 from dataclasses import dataclass, replace
 from functools import wraps
+from io import StringIO
 from types import FrameType
 from typing import Any, Literal
 
@@ -184,7 +185,7 @@ class Search:
 
         sys.settrace(note if self.unreached else previous)
         try:
-            with redirect_stdout(None):
+            with redirect_stdout(StringIO()):
                 yield
         finally:
             sys.settrace(previous)
