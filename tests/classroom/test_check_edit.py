@@ -2,13 +2,16 @@
 
 from __future__ import annotations
 
+from collections.abc import Sequence
+from dataclasses import replace
 from importlib import import_module
+from itertools import count
 from random import Random
 from typing import Any
 
 import pytest
 
-from lessons.check import Sweep, input_sweep, invariant
+from lessons.check import SimulationCheck, Sweep, input_sweep, invariant
 from lessons.classroom import EditReport, check_edit
 from lessons.sim import Simulation
 from tests.edits import edited, report_on
@@ -16,9 +19,13 @@ from tests.edits import edited, report_on
 CHECKS = "lessons.agreement.raft.study.checks"
 
 
+def server() -> Any:
+    return import_module("lessons.minimal.raft").RaftServer
+
+
 def cluster(seed: int) -> Simulation:
     sim = Simulation(seed)
-    sim.add(["n1", "n2", "n3"], import_module("lessons.minimal.raft").RaftServer)
+    sim.add(["n1", "n2", "n3"], server())
     return sim
 
 
@@ -35,12 +42,18 @@ def Small(rng: Random) -> str:
 ELECTION = Sweep(cluster, 1.0, Elects)
 
 
-def report(new: str, *sweeps: Sweep, **options: Any) -> EditReport:
-    """Replace Raft's comparison of logs, and test it with only these sweeps."""
+def report(
+    new: str, *sweeps: Sweep, scripts: Sequence[Any] = (), **options: Any
+) -> EditReport:
+    """Replace Raft's comparison of logs, and test it with only these checks."""
     with edited("raft", "RaftServer.is_up_to_date", "theirs >= ours", new):
         # These copies of the modules are discarded with the edit.
         scenarios = vars(import_module(f"{CHECKS}.scenarios"))
-        vars(import_module(f"{CHECKS}.counterexamples"))["COUNTEREXAMPLES"] = ()
+        cases = vars(import_module(f"{CHECKS}.counterexamples"))
+        cases["COUNTEREXAMPLES"] = [
+            replace(cases["COUNTEREXAMPLES"][0], correct=server(), check=script)
+            for script in scripts
+        ]
         scenarios["SWEEPS"] = {f"s{n}": each for n, each in enumerate(sweeps)}
         scenarios["LISTING_SWEEPS"] = dict.fromkeys(scenarios["SWEEPS"], 2)
         return check_edit("raft", **options)
@@ -82,6 +95,44 @@ def test_an_exception_shows_its_line_and_the_run_so_far() -> None:
     assert found.outcome == "raised"
     assert "in `is_up_to_date`, at `return 1 / 0`" in found.text()
     assert "The run up to" in found.html()
+
+
+@pytest.mark.parametrize(
+    ("new", "expected"),
+    [
+        ("__import__('sys').exit()", ".exit()` (SystemExit"),
+        ("self.after(0.1, lambda: (yield))", "The simulator stopped a run"),
+    ],
+)
+def test_other_mistakes_of_a_node_are_reported(new: str, expected: str) -> None:
+    found = report(new, ELECTION)
+    assert found.outcome == "raised"
+    assert expected in found.text()
+
+
+def test_a_violation_that_does_not_recur_is_still_shown() -> None:
+    calls = count()
+
+    @invariant("The first run fails.")
+    def Lucky(sim: Simulation) -> str | None:
+        return None if next(calls) else "it is the first run"
+
+    found = report("True", Sweep(cluster, 1.0, Lucky))
+    assert found.outcome == "violated" and found.player()
+    assert "The same seed then gave another result" in found.text()
+
+
+def test_a_script_that_does_not_fit_is_left_out() -> None:
+    script = SimulationCheck(lambda design: design.missing, until=1.0)
+    found = report("True", ELECTION, scripts=[script])
+    assert found.outcome == "passed"
+    assert "Left out: 1 run whose script" in found.text()
+
+
+def test_a_new_method_that_nothing_calls_is_not_tested() -> None:
+    found = report("theirs >= ours\n\n    def mine(self):\n        1 / 0", ELECTION)
+    assert found.outcome == "untested"
+    assert "calls `RaftServer.mine`.\nThe rest of the listing passed 2" in found.text()
 
 
 @pytest.mark.extended

@@ -28,6 +28,7 @@ from tests.edits import edited
 from tests.test_architecture import BUILT_ON_MINIMAL
 
 RAFT = "agreement/raft"
+RING = "partitioning/hash_ring"
 ANY_LOG = (RAFT, "RaftServer.is_up_to_date", "theirs >= ours", "True")
 STORY: dict[str, Any] = {"title": "Saved", "caption": "The write survives."}
 #: A cell that defines the case in which a server with a stale log stands for election.
@@ -103,29 +104,87 @@ def test_the_words_of_figures_and_tables_are_marked() -> None:
 
 
 @pytest.mark.parametrize(
-    ("new", "why"),
+    ("new", "reason"),
     [
         ("True", "because its run violated LeaderCompleteness: "),
         ("theirs >= our", "in `is_up_to_date`, at `return theirs >= our` (NameError"),
     ],
 )
 def test_an_example_that_stops_says_why_and_shows_its_run(
-    cells: Cells, new: str, why: str
+    cells: Cells, new: str, reason: str
 ) -> None:
     with edited(*ANY_LOG[:3], new):
         source = f"{CASE}trace = case.run()\ntrace[10_000]"
         error, player = asyncio.run(cells.run(source, 1))
-        (slip,) = asyncio.run(cells.run("misspelt", 2))
     assert error["output_type"] == "error"
-    assert why in error["why"]
+    assert reason in error["why"]
     assert "lesson-player" in player["data"]["text/html"]
-    assert "why" not in slip
-    assert "why" not in asyncio.run(cells.run("[][0]", 3))[0]
 
 
-def listing(section: str, old: str, new: str) -> str:
-    text = selected_text(versions(RAFT)[0], section).replace(old, new)
-    return f"{MAGIC} raft {section}\n{text}"
+def listing(section: str, old: str, new: str, chapter: str = RAFT) -> str:
+    text = selected_text(versions(chapter)[0], section).replace(old, new)
+    return f"{MAGIC} {chapter} {section}\n{text}"
+
+
+def why(cells: Cells, source: str) -> str:
+    """Run a cell, and return the explanation of its error, or "" if there is none."""
+    outputs = asyncio.run(cells.run(source, 1))
+    return str(outputs[0].get("why", "")) if outputs else ""
+
+
+def test_an_edit_is_blamed_only_for_errors_that_it_can_have_caused(
+    cells: Cells,
+) -> None:
+    assert not why(cells, "votes = []\nvotes[0]")
+    why(cells, listing(*ANY_LOG[1:]))
+    assert not why(cells, "misspelt")
+    assert not why(cells, "1 / 0")
+    assert why(cells, "votes[0]").endswith("Your edit may be the cause.")
+
+
+CLUSTER = """
+from lessons.minimal.raft import RaftServer
+from lessons.sim import Simulation
+sim = Simulation(0, limit=500)
+sim.add(["n1", "n2", "n3"], RaftServer)
+"""
+
+
+@pytest.mark.parametrize(
+    ("section", "old", "new", "source", "expected"),
+    [
+        (*ANY_LOG[1:], "sim.run()", "its run had not ended after"),
+        (*ANY_LOG[1:3], "__import__('sys').exit()", "sim.run(1)", "(SystemExit"),
+        (
+            "RaftServer.start",
+            "self.leader",
+            "_",
+            "sim.run(0.01)\nsim.node('n1').leader",
+            "`leader`",
+        ),
+    ],
+)
+def test_the_cause_of_an_error_is_named(
+    cells: Cells, section: str, old: str, new: str, source: str, expected: str
+) -> None:
+    with edited(RAFT, section, old, new):
+        assert expected in why(cells, CLUSTER + source)
+
+
+def test_a_name_that_the_edit_has_removed_is_no_slip(cells: Cells) -> None:
+    why(cells, listing("Transfer..transfers", "def transfers", "def mine", RING))
+    assert "uses the name `transfers`" in why(cells, "transfers")
+
+
+@pytest.mark.parametrize("step", [1, -1])
+def test_a_class_can_be_renamed_in_two_listings(cells: Cells, step: int) -> None:
+    import_module("lessons.partitioning.hash_ring.study.lab")
+    uses = [listing(name, "Ring", "Circle", RING) for name in ("Ring", "transfers")]
+    first, second = (why(cells, source) for source in uses[::step])
+    assert "run the others too" in first
+    assert "use the name `Ring`. Keep that name." in second
+    assert not why(cells, f"{uses[0]}\n\nRing = Circle")
+    assert "before: Circle" in versions(RING)[1]
 
 
 def test_a_result_from_above_the_listing_is_computed_again(cells: Cells) -> None:

@@ -6,6 +6,8 @@ import asyncio
 import sys
 import traceback
 from collections.abc import Iterator
+from contextlib import suppress
+from itertools import permutations
 from pathlib import Path
 from typing import Any
 
@@ -66,6 +68,7 @@ def notebook(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Iterator[Any]:
     monkeypatch.setattr(lessons.foundations, "__path__", [str(tmp_path)])
     monkeypatch.setattr(editing, "full_name", {"sample": "foundations/sample"}.get)
     monkeypatch.setattr(editing, "_edits", {})
+    monkeypatch.setattr(editing, "_waiting", {})
     namespace: dict[str, Any] = {}
     exec(f"from {PACKAGE}.study.runs import scenario", namespace)
     yield namespace
@@ -116,6 +119,33 @@ def test_edits_combine_reach_imported_scenarios_and_can_be_undone(
     run_listing("sample Counter.add", ADD, notebook)
     assert notebook["scenario"]() == 1
     assert "BASE" not in notebook
+
+
+@pytest.mark.parametrize("order", list(permutations(range(2))))
+@pytest.mark.parametrize("back", list(permutations(range(2))))
+def test_a_change_of_two_listings_is_made_and_undone_in_any_order(
+    notebook: Any, order: list[int], back: list[int]
+) -> None:
+    book = [("STEP", selected_text(MINIMAL, "STEP")), ("Counter.add", ADD)]
+    mine = [("STEP", "SIZE = 5"), ("Counter.add", "    add = lambda _, n=SIZE: n")]
+    for cells, sequence, result in ((mine, order, 5), (book, back, 1)):
+        for number in sequence:
+            with suppress(editing.IncompleteEdit):
+                run_listing(f"sample {cells[number][0]}", cells[number][1], notebook)
+        assert notebook["scenario"]() == notebook["Counter"]().add() == result
+    assert not editing.edited_chapters()
+
+
+def test_a_refused_listing_neither_blocks_others_nor_outlives_its_text(
+    notebook: Any,
+) -> None:
+    with pytest.raises(editing.IncompleteEdit, match="`add = MINE` needs the name"):
+        run_listing("sample Counter.add", "    add = MINE", notebook)
+    run_listing("sample STEP", "STEP = 2", notebook)
+    with pytest.raises(SyntaxError):
+        run_listing("sample Counter.add", "    add = (", notebook)
+    run_listing("sample STEP", "STEP = MINE = 3", notebook)
+    assert notebook["scenario"]() == 3
 
 
 def test_a_deleted_method_is_gone(notebook: Any) -> None:

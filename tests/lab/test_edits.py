@@ -12,7 +12,6 @@ import pytest
 
 from lessons.classroom import editing
 from lessons.classroom.sections import selected_text
-from lessons.classroom.stopped import UnusableEdit
 from lessons.lab import Command, ask, chapters, do, option
 from lessons.lab.api import LabApi
 from tests.effort import LONG
@@ -155,7 +154,7 @@ def test_renaming_a_random_field_works_or_is_explained(name: str) -> None:
         rename = partial(re.sub, rf"(?<!lessons)\b{field}\b(?!.* import )", "renamed")
         try:
             error = front.edit_throughout(rename)["error"]
-        except (UnusableEdit, AttributeError, TypeError):
+        except (editing.UnusableEdit, editing.IncompleteEdit, TypeError):
             continue  # The listing's cell reports this, and the lab keeps its code.
         if error and "(edited)" not in error["where"]:
             assert field in error.get("advice", ""), error

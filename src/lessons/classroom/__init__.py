@@ -15,12 +15,12 @@ results of a benchmark. :func:`check_edit` searches for a failure of an edited l
 from lessons.classroom.benchmark_results import NotRecorded, recorded
 from lessons.classroom.designs import WrongDesigns, wrong_designs
 from lessons.classroom.edit_report import EditReport, check_edit
-from lessons.classroom.editing import load_ipython_extension
 from lessons.classroom.exercise import BadExercise, Exercise, NoExercise
 from lessons.classroom.expect import CheckFailed, expect_call, expect_equal
 from lessons.classroom.jupyter import JupyterOnly
 from lessons.classroom.report import CheckReport, Page, check, solution, task
 from lessons.classroom.show import Source, show, show_diff
+from lessons.classroom.stopped import load_ipython_extension
 
 __all__ = [
     "BadExercise",

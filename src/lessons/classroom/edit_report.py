@@ -87,7 +87,8 @@ def check_edit(
 
     This tries the cases that expose the chapter's wrong designs, and then the sweeps in
     its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property. The
-    same edit always gives the same result.
+    same edit gives the same result, unless it reads the real clock or uses the module
+    ``random`` instead of its node's generator.
 
     >>> check_edit("raft").outcome
     'unedited'
@@ -163,6 +164,8 @@ def _edits(search: Search) -> str:
 
 def _remarks(search: Search, problem: Problem) -> Iterator[str]:
     if problem.outcome == "untested":
+        if search.passed and not search.problems:
+            yield f"The rest of the listing passed {counted(search.passed, 'run')}."
         yield "This does not mean that the edit is wrong, or that it is right."
         return
     if problem.outcome == "stalled":

@@ -8,7 +8,7 @@ import re
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
-from contextlib import contextmanager, redirect_stdout, suppress
+from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, replace
 from functools import wraps
 from io import StringIO
@@ -21,6 +21,7 @@ from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
 from lessons.check.sweeps.case import Case, Sweep, name_of
 from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
 from lessons.classroom.editing import versions
+from lessons.classroom.sections import every_name
 from lessons.classroom.stopped import listing_line
 from lessons.sim import Simulation
 from lessons.trace import Trace
@@ -31,6 +32,10 @@ Outcome = Literal["violated", "raised", "stalled", "untested", "passed", "unedit
 EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of messages.
 MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
 SHRINKING_RUNS = 60
+NOT_REPEATABLE = (
+    "The same seed then gave another result, so your edit depends on something outside "
+    "the simulation. For random numbers and the time, use `self.rng` and `self.now`."
+)
 #: Mistakes of a node that the simulator notices only after its handler has returned.
 MISUSES = (
     "MessageMutated",
@@ -70,7 +75,7 @@ class Search:
         problems: Everything that went wrong. A violation ends the search.
         passed: The number of runs without a problem.
         properties: The names of the properties that those runs checked.
-        unreached: The edited functions that no run has called.
+        unreached: The edited or new functions that no run has called.
     """
 
     def __init__(self, chapter: str, effort: int, tell: Callable[[str], None]) -> None:
@@ -82,7 +87,7 @@ class Search:
         self.properties: dict[str, None] = {}
         original, edited = (dict(_functions(ast.parse(v))) for v in versions(chapter))
         self.unreached = {
-            name for name, code in edited.items() if original.get(name, code) != code
+            name for name, code in edited.items() if original.get(name) != code
         }
 
     def run(self) -> None:
@@ -90,7 +95,10 @@ class Search:
         try:
             with self._watching():
                 trials = [*self._scripted(), *self._random()]
-        except Exception as error:  # Importing the checks runs the listing too.
+        except (
+            Exception,
+            SystemExit,
+        ) as error:  # Importing the checks runs the listing too.
             self.problems.append(_exception(error_finding(error, None)))
             return
         if name := self._renamed():
@@ -102,9 +110,7 @@ class Search:
             if setbacks[sweep or origin] >= MAX_SETBACKS * self.effort:
                 continue
             self.tell(f"Run {number} of {len(trials)}")
-            with self._watching():
-                is_case = isinstance(trial, Case)
-                problem = self._simulate(trial) if is_case else self._check(trial)
+            problem = self._try(trial)
             if problem is None:
                 self.passed += 1
                 continue
@@ -135,6 +141,15 @@ class Search:
                     origin = f"seed {seed} of the sweep `{name}`"
                     yield name, origin, Case(sweeps[name], seed)
 
+    def _try(self, trial: Case | Counterexample) -> Problem | None:
+        try:
+            with self._watching():
+                if isinstance(trial, Case):
+                    return self._simulate(trial)
+                return self._check(trial)
+        except (Exception, SystemExit) as error:
+            return _exception(error_finding(error, None))
+
     def _simulate(self, case: Case) -> Problem | None:
         case = replace(case, sweep=_limited(case.sweep))
         result = judge(case)
@@ -153,21 +168,18 @@ class Search:
         if not result.trace.nodes:
             return _violation(finding.name, finding.reason, None)
         self.tell("Found a violation, and shortening its run")
-        # An edit that uses the time or an unseeded generator does not fail twice alike.
-        with suppress(NotReproduced):
+        try:
             small = shrink(
                 case, messages=False, max_runs=SHRINKING_RUNS, progress=False
             )
-            finding = small.failure.finding
-            result = small.result
-        return _violation(finding.name, finding.reason, result.trace)
+        except NotReproduced:
+            reason = f"{finding.reason.removesuffix('.')}. {NOT_REPEATABLE}"
+            return _violation(finding.name, reason, result.trace)
+        finding = small.failure.finding
+        return _violation(finding.name, finding.reason, small.result.trace)
 
     def _check(self, case: Counterexample) -> Problem | None:
-        try:
-            failure = replace(case, naive=case.correct).failure()
-        except Exception as error:
-            return _exception(error_finding(error, None))
-        if failure:
+        if failure := replace(case, naive=case.correct).failure():
             return _violation(failure.name, failure.reason, failure.trace)
         self.properties[case.invariant] = None
         return None
@@ -196,7 +208,7 @@ class Search:
         A check that observes a method by overriding it would silently see nothing, and
         could then report a false violation.
         """
-        before, after = (set(_names(ast.parse(v))) for v in versions(self.chapter))
+        before, after = map(every_name, versions(self.chapter))
         if not after - before:
             return ""
         study = f"lessons.{self.chapter.replace('/', '.')}.study."
@@ -217,19 +229,6 @@ def _functions(
             yield from _functions(node, f"{prefix}{node.name}.")
         elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
             yield prefix + node.name, ast.dump(node)
-
-
-def _names(tree: ast.Module) -> Iterator[str]:
-    """Yield the names of the functions and fields that a module defines."""
-    for node in ast.walk(tree):
-        match node:
-            case (
-                ast.FunctionDef(name=name)
-                | ast.AsyncFunctionDef(name=name)
-                | ast.Attribute(attr=name, ctx=ast.Store())
-                | ast.AnnAssign(target=ast.Name(id=name))
-            ):
-                yield name
 
 
 def _limited(sweep: Sweep) -> Sweep:

@@ -15,17 +15,18 @@ everything uses the edited code. The file on disk never changes.
 from __future__ import annotations
 
 import linecache
+import re
 import sys
 from collections.abc import Iterator, Mapping
 from contextlib import contextmanager
 from importlib import import_module
 from pathlib import Path
+from traceback import extract_tb
 from types import ModuleType
 from typing import Any
 
 from lessons.chapters import full_name, listing_module
-from lessons.classroom.sections import changed_names, defined_names, select
-from lessons.classroom.stopped import UnusableEdit, handle_errors
+from lessons.classroom.sections import changed_names, defined_names, every_name, select
 from lessons.node.awaits import check_awaits
 from lessons.trace.edits import EDITED, rebuilt
 
@@ -39,26 +40,50 @@ BUILT_ON_LISTING = {
 
 #: For each chapter, the reader's text for each section that differs from the file.
 _edits: dict[str, dict[range, str]] = {}
+#: For each chapter, the texts that were refused for a name that another may supply.
+_waiting: dict[str, dict[range, str]] = {}
 #: For each edited chapter, its modules as they were before the first edit.
 _unedited: dict[str, dict[str, ModuleType]] = {}
 
 
-def load_ipython_extension(shell: Any) -> None:
-    """Register ``%%minimal``. IPython calls this for ``%load_ext``."""
+class UnusableEdit(ImportError):
+    """The rest of the chapter cannot be loaded with an edit, which is not applied."""
 
-    def minimal(arguments: str, text: str) -> None:
-        """Run a section of a chapter's minimal module, including your edits to it."""
-        run_listing(arguments, text, shell.user_ns)
+    def __init__(self, cause: Exception) -> None:
+        why = f"cannot be loaded with it ({type(cause).__name__}: {cause})"
+        if name := missing_name(cause):
+            why = f"use the name `{name}`. Keep that name"
+        super().__init__(
+            f"Your edit is not in use, because the chapter's examples {why}."
+        )
 
-    shell.register_magic_function(minimal, "cell")
-    handle_errors(shell, in_browser=sys.platform == "emscripten")
+
+class IncompleteEdit(NameError):
+    """The listing uses a name that it does not define, so a change has to wait."""
+
+    def __init__(self, cause: Exception) -> None:
+        line = extract_tb(cause.__traceback__)[-1].line
+        super().__init__(
+            f"This version is not in use yet, because `{line}` needs the name "
+            f"`{missing_name(cause)}`. If your change spans several listings, run the "
+            "others too."
+        )
+
+
+def missing_name(error: BaseException) -> str:
+    """Return the name that an import, variable or attribute failed to find, or ""."""
+    if isinstance(error, NameError | AttributeError):
+        return error.name or ""
+    found = re.match(r"cannot import name '(\w+)'", str(error))
+    return found[1] if found else ""
 
 
 def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> bool:
     """Use ``text`` as a section of the minimal module, and define the section's names.
 
     If the edited module fails to compile or import, the error is raised and the
-    previous version stays in use.
+    previous version stays in use. If only a name is missing, the text is tried again
+    with the next listing that runs, because a change can span several listings.
 
     Args:
         arguments: A chapter and a section, such as ``"quorums Load..Ack"``. See
@@ -72,6 +97,7 @@ def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> bool:
     Raises:
         ValueError: ``arguments`` does not name a chapter and a section.
         LookupError: The file has no such section.
+        IncompleteEdit: With this text, the module uses a name that it does not define.
         UnusableEdit: The chapter's other code cannot be imported with this text.
     """
     name, _, selector = arguments.strip().partition(" ")
@@ -81,31 +107,56 @@ def run_listing(arguments: str, text: str, namespace: dict[str, Any]) -> bool:
     original = _original(chapter)
     span = select(original, selector.strip())
 
-    text = text.rstrip().lstrip("\n")
     previous = _edits.get(chapter, {})
-    edits = {**previous, span: text}
-    if text.splitlines() == original.splitlines()[span.start : span.stop]:
-        del edits[span]
+    waiting = _waiting.setdefault(chapter, {})
+    waiting.pop(span, None)
+    texts = {span: text.rstrip().lstrip("\n")}
+    try:
+        _use(chapter, waiting | texts, namespace)
+        waiting.clear()
+    except Exception as together:
+        try:
+            if not waiting:
+                raise
+            _use(chapter, texts, namespace)
+        except IncompleteEdit:
+            waiting |= texts
+            if isinstance(together, UnusableEdit):  # No name is missing any more.
+                raise together from together.__cause__
+            raise
+    return _edits[chapter] != previous
+
+
+def _use(chapter: str, texts: Mapping[range, str], namespace: dict[str, Any]) -> None:
+    """Replace some sections of the module in use, and define their names."""
+    original = _original(chapter)
+    lines = original.splitlines()
+    previous = _edits.get(chapter, {})
+    edits = {
+        span: text
+        for span, text in {**previous, **texts}.items()
+        if text.splitlines() != lines[span.start : span.stop]
+    }
     source = _apply(edits, original)
     module = import_module(listing_module(chapter))
     if edits != previous:
         module = _reload(chapter, module, source, namespace)
-        _edits[chapter] = edits
-
-    # Edits further up may have moved the section.
-    start = span.start + sum(
-        len(edit.splitlines()) - len(other)
-        for other, edit in edits.items()
-        if other.start < span.start
-    )
-    names = defined_names(source, range(start, start + len(text.splitlines())))
-    namespace.update({key: vars(module)[key] for key in names & vars(module).keys()})
-    return edits != previous
+    _edits[chapter] = edits
+    for span, text in texts.items():
+        # Edits further up may have moved the section.
+        start = span.start + sum(
+            len(edit.splitlines()) - len(other)
+            for other, edit in edits.items()
+            if other.start < span.start
+        )
+        names = defined_names(source, range(start, start + len(text.splitlines())))
+        namespace |= {key: vars(module)[key] for key in names & vars(module).keys()}
 
 
 def restore_listings() -> None:
     """Put every edited module back as it is on disk. The cells' text stays as it is."""
-    for chapter in [name for name, edits in _edits.items() if edits]:
+    _waiting.clear()
+    for chapter in edited_chapters():
         slug = chapter.partition("/")[2]
         module = import_module(listing_module(slug))
         source = _original(slug)
@@ -118,6 +169,17 @@ def edited_sections(chapter: str) -> tuple[str, ...]:
     if not is_edited(chapter):
         return ()
     return changed_names(*versions(chapter)) or (listing_module(chapter),)
+
+
+def edited_chapters() -> list[str]:
+    """Return the chapters that run an edited listing, as ``part/chapter``."""
+    return [name for name, edits in _edits.items() if edits]
+
+
+def lost_names(chapter: str) -> set[str]:
+    """Return the names that the book's listing defines, and the one in use does not."""
+    before, after = map(every_name, versions(chapter))
+    return before - after
 
 
 def versions(chapter: str) -> tuple[str, str]:
@@ -220,7 +282,12 @@ def _execute(name: str, source: str) -> None:
     lines = source.splitlines(keepends=True)
     linecache.cache[module.__file__] = (len(source), None, lines, module.__file__)
     _install(module)
-    exec(code, vars(module))
+    try:
+        exec(code, vars(module))
+    except (NameError, AttributeError) as error:
+        if not error.name:
+            raise
+        raise IncompleteEdit(error).with_traceback(error.__traceback__) from error
     check_awaits(module)
 
 

@@ -7,6 +7,7 @@ from collections.abc import Iterator, Sequence
 from functools import lru_cache
 
 HEADER = "imports"  # Selects the module's docstring and its imports.
+IMPORTS = ast.Import | ast.ImportFrom
 
 
 def select(source: str, selector: str) -> range:
@@ -52,6 +53,20 @@ def defined_names(source: str, span: range) -> set[str]:
     return names
 
 
+def every_name(source: str) -> set[str]:
+    """Return the names of a module's classes, functions, fields and constants."""
+    tree = ast.parse(source)
+    own = [each for each in tree.body if not isinstance(each, IMPORTS)]
+    names = {name for statement in own for name in _names_bound_by(statement)}
+    for node in ast.walk(tree):
+        match node:
+            case ast.ClassDef(body=body):
+                names.update(*map(_names_bound_by, body))
+            case ast.Attribute(attr=name, ctx=ast.Store()):
+                names.add(name)
+    return names
+
+
 def changed_names(before: str, after: str) -> tuple[str, ...]:
     """Return the innermost definitions that differ between two versions of a module."""
     old, new = (
@@ -80,7 +95,7 @@ def _named_spans(
         span = range(_start(statement, lines), _end(statement))
         if position == 0 and isinstance(statement, ast.Expr):
             yield (f"{prefix}__doc__" if prefix else HEADER), span
-        elif isinstance(statement, ast.Import | ast.ImportFrom):
+        elif isinstance(statement, IMPORTS):
             yield prefix + HEADER, span
         else:
             for name in _names_bound_by(statement):

@@ -3,14 +3,23 @@
 from __future__ import annotations
 
 import re
+import sys
 from dataclasses import replace
 from importlib import import_module
-from linecache import getline
+from linecache import getline, getlines
 from traceback import format_exception, walk_tb
 from typing import Any
 
 from lessons.chapters import is_listing
 from lessons.classroom.browser_limits import missing_features
+from lessons.classroom.editing import (
+    IncompleteEdit,
+    UnusableEdit,
+    edited_chapters,
+    lost_names,
+    missing_name,
+    run_listing,
+)
 from lessons.sim import EndlessRun, Simulation
 from lessons.trace import Trace
 from lessons.trace.edits import EDITED, edited_modules
@@ -22,14 +31,15 @@ UNEXPECTED = "it did not get the result that it relies on"
 FRAME = re.compile(r'File "(.+)", line \d+, in (\S+)\n(?: {4,}(\S.*))?')
 
 
-class UnusableEdit(ImportError):
-    """The rest of the chapter cannot be loaded with an edit, which is not applied."""
+def load_ipython_extension(shell: Any) -> None:
+    """Register ``%%minimal``. IPython calls this for ``%load_ext``."""
 
-    def __init__(self, cause: Exception) -> None:
-        super().__init__(
-            "Your edit is not in use, because the chapter's examples cannot be loaded "
-            f"with it ({type(cause).__name__}: {cause})."
-        )
+    def minimal(arguments: str, text: str) -> None:
+        """Run a section of a chapter's minimal module, including your edits to it."""
+        run_listing(arguments, text, shell.user_ns)
+
+    shell.register_magic_function(minimal, "cell")
+    handle_errors(shell, in_browser=sys.platform == "emscripten")
 
 
 def listing_line(traceback: str) -> str:
@@ -50,13 +60,13 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
 
     Return None if no edit is involved, so that the plain traceback should be shown.
     """
-    if isinstance(error, UnusableEdit):
+    if isinstance(error, UnusableEdit | IncompleteEdit):
         return str(error), None
-    if not edited_modules() or not isinstance(error, Exception):
+    if not edited_modules() or not isinstance(error, Exception | SystemExit):
         return None
     line = listing_line("".join(format_exception(error)))
-    is_slip = isinstance(error, SyntaxError | NameError | ModuleNotFoundError)
-    if missing_features(error) or (is_slip and not line):
+    is_lost = _lacks_name(error)
+    if missing_features(error) or (not (line or is_lost) and _is_unrelated(error)):
         return None
     trace = _run_of(error)
     problem = f"{type(error).__name__}: {error}".removesuffix(": ").removesuffix(".")
@@ -65,13 +75,18 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
     elif isinstance(error, EndlessRun):
         why = f"its run had not ended after {error.trace.end:g} s of virtual time"
         trace = None
-    elif isinstance(error, AttributeError) and _lacks_field(error):
-        why = f"it uses the name `{error.name}`, which it no longer finds"
+    elif is_lost:
+        why = f"it uses the name `{missing_name(error)}`, which it does not find"
     elif trace is not None and (broken := trace.violation):
         why = f"its run violated {broken.invariant}: {broken.reason.removesuffix('.')}"
     else:
-        why = f"{UNEXPECTED} ({problem})"
+        why = ""
     sentence = f"With your edit, this example cannot continue, because {why}."
+    if not why:
+        sentence = (
+            f"This example cannot continue, because {UNEXPECTED} ({problem}). "
+            "Your edit may be the cause."
+        )
     if trace is None or not 0 < len(trace) <= MAX_EVENTS:
         return sentence, None
     return sentence, play_until_error(trace, layout=["lanes"])
@@ -122,10 +137,25 @@ def _show(shell: Any, error: Exception, sentence: str, player: Player | None) ->
         display(player)
 
 
-def _lacks_field(error: AttributeError) -> bool:
-    """Whether an object of the listing, or a node's watched state, lacks a name."""
+def _lacks_name(error: BaseException) -> bool:
+    """Whether the listing, or the watched state of a node, has lost a needed name."""
+    if any(missing_name(error) in lost_names(each) for each in edited_chapters()):
+        return True
+    if not isinstance(error, AttributeError):
+        return False
     modules = [base.__module__ for base in type(error.obj).__mro__]
     return any(is_listing(name) or name == "lessons.sim.state" for name in modules)
+
+
+def _is_unrelated(error: BaseException) -> bool:
+    """Whether a cell has a slip, or uses neither the book nor any global variable."""
+    if isinstance(error, SyntaxError | NameError | ModuleNotFoundError):
+        return True
+    for frame, _ in walk_tb(error.__traceback__):
+        if frame.f_globals.get("__name__") == "__main__":
+            words = re.findall(r"\w+", "".join(getlines(frame.f_code.co_filename)))
+            return {"lessons", *frame.f_globals}.isdisjoint(words)
+    return False
 
 
 def _run_of(error: BaseException) -> Trace | None:

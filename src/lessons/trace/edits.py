@@ -42,5 +42,5 @@ def may_run_edit(kinds: Iterable[type] = ()) -> bool:
 def prepared(text: str) -> str:
     """Return a caption, marked as describing the book's code if an edit is in use."""
     if text and edited_modules():
-        return f"Written for the book's code, not for your edit: {text}"
+        return f"After your edit, with the wording for the book's code: {text}"
     return text

@@ -26,7 +26,7 @@ def change(page: Page, old: str, new: str) -> Locator:
 
 
 def press(cell: Locator, name: str, expected: str) -> None:
-    cell.get_by_role("button", name=name, exact=True).click()
+    cell.get_by_role("button").and_(cell.get_by_text(name, exact=True)).click()
     expect(cell).to_contain_text(expected, timeout=TIMEOUT)
 
 
@@ -78,3 +78,18 @@ def test_an_example_says_that_it_predates_an_edit_and_runs_in_place(
     opening.get_by_role("button", name="Run again").click()
     expect(notices).to_have_count(0, timeout=TIMEOUT)
     expect(opening).not_to_contain_text("our edit")
+
+
+def test_a_change_that_spans_two_listings_is_made_and_undone(
+    page: Page, reader: Reader
+) -> None:
+    reader.open("notebooks/partitioning/hash_ring")
+    above = change(page, "def modulo_owner(", "def modulo_owner(")
+    below = change(page, "vnodes: int = 160", "vnodes: int = VNODES")
+    press(below, "Run", "needs the name VNODES")
+    change(page, "def modulo_owner(", "VNODES = 8\ndef modulo_owner(")
+    press(above, "Run", "now use your version")
+    expect(below).to_contain_text("now use your version")
+    press(above, "Restore original", "run the others too")
+    press(below, "Restore original", "The book’s code is back in use")
+    expect(above).to_contain_text("The book’s code is back in use")

@@ -155,7 +155,7 @@ def idleness_finding(case: Case, sim: Simulation) -> Finding | None:
     return Finding(FindingKind.FINAL_CHECK, "DoesWork", reason, sim.now, len(sim.trace))
 
 
-def error_finding(error: Exception, sim: Simulation | None) -> Finding:
+def error_finding(error: BaseException, sim: Simulation | None) -> Finding:
     """Describe an exception raised while building or running a simulation."""
     traceback = "".join(format_exception(error))
     time, events = (sim.now, len(sim.trace)) if sim is not None else (0.0, 0)

@@ -18,6 +18,7 @@ const TIMELESS = ".lesson-lab, .lesson-quiz, .lesson-task, .lesson-solution, .ou
 
 export class Cell {
   failed = false;
+  isWaiting = false; // Python may be keeping a listing that it refused, to try it again with the next one
   placeholder = null; // keeps its place in the text while it is in the lab
   lacking = false; // it needs a feature that the browser lacks
   unsaved = null; // the warning that storage lacks the reader's version
@@ -196,11 +197,12 @@ export class Cell {
   /** Run the cell, after those of the cells `above` that it needs. An error is stored in `failed` rather than thrown. */
   async run(above = []) {
     const { text, number } = this;
-    this.failed = this.lacking = false;
+    this.failed = this.lacking = this.isWaiting = false;
     try {
       const payload = { cell: number, source: this.source(text), above: above.map((cell) => cell.source()) };
       this.finish(await this.request(payload), (performance.now() - this.begin) / 1000);
       if (!this.failed) this.applied = text;
+      this.isWaiting = Boolean(this.magic) && ["IncompleteEdit", "UnusableEdit"].includes(this.failed.ename);
     } catch (error) {
       this.failed = error;
       this.say(error.message);
@@ -288,6 +290,7 @@ export class Cell {
     if (wrong?.place) this.say(`${wrong.ename} `, this.linkTo(wrong.place));
     else if (wrong) this.say(wrong.ename);
     else if (this.magic && this.isEdited) this.say("Done. The lab, and any cell that you run, now use your version.");
+    else if (this.magic && this.applied !== this.original) this.say("The book’s code is back in use.");
     else this.say(seconds < 0.1 ? "Done" : `Done in ${seconds.toFixed(1)} s`);
   }
 

@@ -28,13 +28,16 @@ export class Listings {
     return JSON.stringify(this.cells.map((cell) => cell[key]));
   }
 
-  /** Run the listings that differ from Python's, and return the first that fails. */
-  async apply(cells = this.cells) {
-    for (const cell of cells.filter((each) => each.text !== each.applied)) {
+  /** Run the listings that differ from Python's, and `chosen` even if it does not. Return the first that fails. */
+  async apply(cells = this.cells, chosen = null) {
+    const due = cells.filter((each) => each === chosen || each.isWaiting || each.text !== each.applied);
+    for (const cell of due) {
       await cell.run();
-      if (cell.failed) return cell;
+      if (cell.failed && !cell.isWaiting) return cell;
     }
-    return null;
+    // A change can span several listings, so a later one may have supplied the name that another lacked.
+    for (const cell of this.cells) if (cell.isWaiting && due.length && cell !== due.at(-1)) await cell.run();
+    return due.findLast((cell) => cell.failed) ?? null;
   }
 
   /** Tell the labs about changed code, and the reader about an edit that they cannot use. */

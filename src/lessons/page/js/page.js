@@ -188,11 +188,12 @@ export class Page {
     if (goOn && next && !cell.exercise && !cell.placeholder) this.openOne(next);
     cell.say("Running your edited listings first …");
     cell.stop.hidden = false;
-    const listings = this.listings.cells.filter((each) => !cell.magic || each.number < cell.number);
-    const broken = await this.listings.apply(listings);
+    const listings = this.listings.cells.filter((each) => !cell.magic || each.number <= cell.number);
+    const broken = await this.listings.apply(listings, cell);
     cell.stop.hidden = true;
-    if (broken) this.blame(cell, broken);
-    else await cell.run(this.above(cell));
+    const hasRun = cell.magic && (!broken || broken === cell || broken.isWaiting);
+    if (broken && !hasRun) this.blame(cell, broken);
+    else if (!hasRun) await cell.run(this.above(cell));
     this.listings.announce();
     this.report(broken ?? cell);
   }
@@ -294,7 +295,7 @@ export class Page {
     for (const cell of cells.filter((each) => each.isEdited)) cell.discard();
     // Last first, because a later edit may use a name that an earlier edit defines.
     const failed = await this.listings.apply(cells.filter((cell) => cell.magic).reverse());
-    if (failed && !(failed.failed instanceof Error)) {
+    if (failed && !failed.isWaiting && !(failed.failed instanceof Error)) {
       failed.discard();
       await this.restart();
     }
