@@ -50,6 +50,7 @@ EDITS = [
         "y <= high",
         "violated PointsAreLocated",
     ),
+    ("autoscaling", "Autoscaler.max_replicas", "100", "200", "passed"),
     # Reachability is not guaranteed, and a write may be visible before a refresh.
     ("vector_database", "Hnsw.max_degree", "2 * self.m", "self.m", "passed"),
     (

@@ -90,6 +90,17 @@ def test_a_failing_input_outranks_an_earlier_stall() -> None:
     assert found.player() is None
 
 
+def test_a_short_input_of_a_scripted_case_is_shown() -> None:
+    found = report_on("crdts", "LWWRegister.merge", ", write.writer", "")
+    assert "for the input `LWWRegister(value='Dinner', time=2," in found.text()
+
+
+def test_an_observer_does_not_hide_the_line_of_an_exception() -> None:
+    read = ("RegisterClient.read", "await self.store(newest)")
+    with edited("quorums", *read, "await self.gather(None, None, None)"):
+        assert "in `read`, at `await self.gather(" in check_edit("quorums").text()
+
+
 def test_an_exception_shows_its_line_and_the_run_so_far() -> None:
     found = report("1 / 0", ELECTION)
     assert found.outcome == "raised"

@@ -16,7 +16,7 @@ from types import FrameType
 from typing import Any, Literal
 
 from lessons.chapters import declaration, listing_module
-from lessons.check import Counterexample, SimulationCheck, shrink
+from lessons.check import Counterexample, PropertyCheck, SimulationCheck, shrink
 from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
 from lessons.check.sweeps.case import Case, Sweep, name_of
 from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
@@ -32,6 +32,7 @@ Outcome = Literal["violated", "raised", "stalled", "untested", "passed", "unedit
 EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of messages.
 MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
 SHRINKING_RUNS = 60
+MAX_INPUT = 200  # Characters of a failing input that are worth showing.
 NOT_REPEATABLE = (
     "The same seed then gave another result, so your edit depends on something outside "
     "the simulation. For random numbers and the time, use `self.rng` and `self.now`."
@@ -179,10 +180,16 @@ class Search:
         return _violation(finding.name, finding.reason, small.result.trace)
 
     def _check(self, case: Counterexample) -> Problem | None:
-        if failure := replace(case, naive=case.correct).failure():
-            return _violation(failure.name, failure.reason, failure.trace)
-        self.properties[case.invariant] = None
-        return None
+        failure = replace(case, naive=case.correct).failure()
+        if failure is None:
+            self.properties[case.invariant] = None
+            return None
+        reason = failure.reason
+        if isinstance(case.check, PropertyCheck):
+            inputs = ", ".join(map(repr, case.check.case(case.correct)))
+            if len(inputs) <= MAX_INPUT and "<" not in inputs:  # As in "<object ...>".
+                reason += f", for the input `{inputs}`"
+        return _violation(failure.name, reason, failure.trace)
 
     @contextmanager
     def _watching(self) -> Iterator[None]:

@@ -50,7 +50,8 @@ def listing_line(traceback: str) -> str:
     for file, function, line in reversed(FRAME.findall(traceback)):
         if file.endswith(EDITED):
             return f"in `{function}`, at `{line.partition('  #')[0]}`"
-        if re.search(r"[/\\]study[/\\]", file):
+        # An observer that calls the method which it overrides only passes errors on.
+        if re.search(r"[/\\]study[/\\]", file) and "super()" not in line:
             break
     return ""
 

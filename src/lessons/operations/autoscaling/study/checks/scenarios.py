@@ -7,7 +7,7 @@ from math import pi, sin
 from random import Random
 from typing import Any
 
-from lessons.check import Delivers, Sweep
+from lessons.check import Delivers, Sweep, variant
 from lessons.minimal import autoscaling as minimal
 from lessons.operations.autoscaling import (
     Autoscaler,
@@ -114,7 +114,7 @@ def minimal_fleet(
     )
     sim.add(
         "fleet",
-        workload.FleetNode,
+        variant(workload.FleetNode, bounds=(design.min_replicas, design.max_replicas)),
         load=load,
         ready=4,
         startup=startup,
