@@ -6,7 +6,16 @@ from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
 
-from lessons.trace.events import Faulted, Returned, Violated
+from lessons.trace.events import (
+    Changed,
+    Delivered,
+    Faulted,
+    Fired,
+    Returned,
+    Started,
+    TraceEvent,
+    Violated,
+)
 from lessons.viz.alt_text import verdict_of
 from lessons.viz.narration import Narrator
 from lessons.viz.player_data import Mark, PlayerData
@@ -19,24 +28,49 @@ if TYPE_CHECKING:
     from lessons.viz.draw import Scene
 
 MAX_STEPS = 7  # The number of captions that lead up to the outcome.
+MIN_CAUSES = 3  # The changes of state to caption, however many faults there are.
 PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
 YOUR_EDIT = "Your edit"
 NOT_TO_BLAME = "If this example shows a wrong design, it fails without your edit too."
 
 
 def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
-    """Caption a run's start, and its last faults, results and, if asked, requests."""
+    """Caption a run's start, and its last faults, results and, if asked, requests.
+
+    An edit often fails without any fault. The messages and timers that last changed a
+    node's state then lead up to its violation.
+    """
+    told = [
+        event
+        for event in trace.events[1:-1]
+        if isinstance(event, Returned)
+        or (isinstance(event, Faulted) and (requests or not event.is_request))
+    ]
+    places = {event.index: event for event in told[-MAX_STEPS:]}
+    if trace.edited and trace.violation:
+        places |= _causes(trace)[-max(MIN_CAUSES, MAX_STEPS - len(told)) :]
     narrator = Narrator(trace.events, style, {})
-    marks = []
-    for event in trace.events[1:-1]:
+    marks = [Mark(0, "The run starts.")]
+    for index, event in sorted(places.items()):
         words = narrator.sentences.get(event.index) or event.sentence()
-        is_fault = isinstance(event, Faulted) and (requests or not event.is_request)
-        if is_fault or isinstance(event, Returned):
-            actor = event.node.title() if event.node in PEOPLE else event.node
-            sentence = f"{actor} {words}".strip().removesuffix(".")
-            text = f"At {event.time:.3f} s: {sentence}."
-            marks.append(Mark(event.index, text))
-    return [Mark(0, "The run starts."), *marks[-MAX_STEPS:]]
+        words = words.replace("timer: ", "handles a timer: ")
+        actor = event.node.title() if event.node in PEOPLE else event.node
+        sentence = f"{actor} {words}".strip().removesuffix(".")
+        marks.append(Mark(index, f"At {event.time:.3f} s: {sentence}."))
+    return marks
+
+
+def _causes(trace: Trace) -> list[tuple[int, TraceEvent]]:
+    """Return the index of each change of state, and the message or timer behind it."""
+    causes = []
+    latest: TraceEvent | None = None
+    for event in trace.events:
+        if isinstance(event, Delivered | Fired | Faulted | Started):
+            latest = event if isinstance(event, Delivered | Fired) else None
+        elif isinstance(event, Changed) and latest and latest.node == event.node:
+            causes.append((event.index, latest))
+            latest = None
+    return causes
 
 
 def story(traces: Iterable[Trace], style: Style) -> list[Mark]:
