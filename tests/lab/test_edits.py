@@ -127,6 +127,13 @@ def test_a_lab_opens_on_the_code_of_the_book_without_running_the_edit() -> None:
     assert Front(RING, BOOK).send(ask("add"))["error"] is None
 
 
+def test_an_edit_that_exits_is_shown_like_any_other_error() -> None:
+    front = Front(RING)
+    shown = front.edit("Ring.successor", "return index", "raise SystemExit  #")
+    assert "in successor" in shown["error"]["where"]
+    assert front.send(BOOK)["error"] is None
+
+
 def test_the_latest_output_is_shown_once() -> None:
     front = Front("agreement/paxos", *solving(1))
     condition = "request.ballot < self.promised"

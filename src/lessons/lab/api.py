@@ -75,7 +75,7 @@ class LabApi:
                 if "open" in request:
                     session.compare_edit()
                 return session.changes()
-        except Exception as error:  # The reader's own code can raise anything.
+        except (Exception, SystemExit) as error:  # An edit can raise anything.
             if isinstance(error, InvalidLabRequest) and not edit:
                 return {"refused": str(error)}
             if session:

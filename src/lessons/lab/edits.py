@@ -66,7 +66,7 @@ def makes_no_difference(run: Run) -> bool:
     with Printed().capture():  # The reader has already seen this run's output.
         try:
             edited = _observe(lab, run.state)
-        except Exception:  # The edit fails to draw an earlier step.
+        except (Exception, SystemExit):  # The edit fails to draw an earlier step.
             return False
         with original_code(chapter_of(lab.name)):
             try:
@@ -91,7 +91,7 @@ def _observe(lab: BaseLab, state: LabState) -> list[object]:
     return seen
 
 
-def explain(error: Exception, chapter: str) -> dict[str, Any]:
+def explain(error: BaseException, chapter: str) -> dict[str, Any]:
     """Describe an exception, with ``advice`` unless the listing raised it."""
     described = describe_error(error)
     if not is_edited(chapter):

@@ -432,17 +432,19 @@ class Session:
             "undo": bool(self._past),
         }
 
-    def _version(self, error: Exception | None) -> dict[str, Any]:
+    def _version(self, error: BaseException | None) -> dict[str, Any]:
         """Describe which code runs, and what it has printed or raised."""
         unchanged = "" if error else self._unchanged
-        edit = {"printed": self.printed.lines(), "unchanged": unchanged}
+        selector = designs.selector(self.lab, self.run, self.runs_edit)
+        naive = designs.NAIVE in selector["options"][selector["selected"]]["label"]
+        edit = {"printed": self.printed.lines(), "unchanged": unchanged, "naive": naive}
         return {
-            "designs": designs.selector(self.lab, self.run, self.runs_edit),
+            "designs": selector,
             "edit": edit if self.runs_edit else None,
             "error": edits.explain(error, self._chapter) if error else None,
         }
 
-    def changes(self, error: Exception | None = None) -> dict[str, Any]:
+    def changes(self, error: BaseException | None = None) -> dict[str, Any]:
         """Return what has changed since the last call, and any answers to commands.
 
         After an unexpected ``error``, the last picture stays and the error is shown.

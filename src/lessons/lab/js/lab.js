@@ -446,6 +446,8 @@ export class Lab {
 
   currentNotice() {
     const isStuck = this.requestedAt && performance.now() - this.requestedAt > 1000 * STUCK_AFTER;
+    if (isStuck && this.host.listings?.page.isTesting)
+      return ["Your edit is being tested.", "Stop it", this.host.interrupt];
     if (isStuck && this.isEdited && this.host.listings)
       return ["Python is busy.", "Stop, and use the book’s code", () => this.stopEdit()];
     // A notebook does not know whether the code that was interrupted is an edit.
