@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from lessons.trace import Delivered
 from lessons.viz import play
 from tests.edits import report_on
 
@@ -15,6 +16,9 @@ def test_a_violation_without_a_fault_is_reached_step_by_step() -> None:
     assert "ElectionSafety is violated" in last.text
     assert sum("start election" in step.text for step in steps) == 2
     assert sum("receives RequestVote(" in step.text for step in steps) >= 2
+    # Only the last step may show two leaders, because only it says so.
+    assert isinstance(steps[-1].event, int)
+    assert isinstance(trace[steps[-1].event], Delivered)
 
     trace.edited = False  # The book's own runs keep to their faults and results.
     assert len(play(trace, marks="auto").scene.marks) == 2

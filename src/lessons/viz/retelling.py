@@ -40,7 +40,7 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
     An edit often fails without any fault. The messages and timers that last changed a
     node's state then lead up to its violation.
     """
-    told = [
+    told: list[TraceEvent] = [
         event
         for event in trace.events[1:-1]
         if isinstance(event, Returned)
@@ -63,13 +63,19 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
 def _causes(trace: Trace) -> list[tuple[int, TraceEvent]]:
     """Return the index of each change of state, and the message or timer behind it."""
     causes = []
+    is_last = False  # Whether nothing has happened since the latest cause.
     latest: TraceEvent | None = None
     for event in trace.events:
         if isinstance(event, Delivered | Fired | Faulted | Started):
             latest = event if isinstance(event, Delivered | Fired) else None
+            is_last = False
         elif isinstance(event, Changed) and latest and latest.node == event.node:
             causes.append((event.index, latest))
             latest = None
+            is_last = True
+    if is_last:  # Its change is the violation, which has a caption of its own.
+        _, cause = causes.pop()
+        causes.append((cause.index, cause))
     return causes
 
 
