@@ -82,6 +82,11 @@ def test_the_crdt_sweep_uses_the_edited_period():
         assert started(sim, "alice").period == 5
 
 
+def test_a_write_back_in_the_background_is_exposed():
+    edit = ("await self.store(newest)", "self.spawn(self.store(newest))")
+    assert report_on("quorums", "RegisterClient.read", *edit).name == "Linearizable"
+
+
 def test_the_quorum_lab_uses_the_edited_timeout():
     with edited("quorums", "RegisterClient", "= 0.2", "= 0.001"):
         board = study("quorums", "lab.board").QuorumBoard()
