@@ -2,6 +2,7 @@
 
 from contextlib import AbstractContextManager
 from dataclasses import replace
+from importlib import import_module
 from typing import Any
 
 import pytest
@@ -76,6 +77,32 @@ def test_a_short_queue_sheds_load() -> None:
         assert verdict(case, "Queue and retry") == ["64.7% fail", "costs 96"]
 
 
+def test_buyers_first_try_the_leader_wherever_it_is() -> None:
+    with edited("last_ticket", "TicketServer", '"Virginia"', '"Sydney"'):
+        model = import_module("lessons.cases.last_ticket.study.model")
+        takings = model.sell("Raft", model.Sale("No fault"))
+    assert takings.wait("Sydney") == 2 + 200  # To the leader, and on to Virginia.
+
+
+RUNS_TWICE = """async def session(self):
+        await self.batch()
+        await self.sleep(20)
+        await self.batch()
+
+    async def batch"""
+QUARANTINE = """(TENANTS)]
+        self.sent = [0] * TENANTS
+
+    def replicas(self, tenant, key):
+        self.sent[tenant] += 1
+        return ["s0"] if self.sent[tenant] > 100 else super().replicas(tenant, key)
+"""
+FORGETS_TOKENS = """def on_post(self, sender, post):
+        self.cookies.clear()
+
+    def start"""
+ASKS_BOTH = """await self.gather(["leader", "follower"], Get(user, 0), first=1)
+        return await"""
 #: For a row of each lab: a definition, its old and new text, and part of the verdict.
 EDITS = {
     ("last_ticket", "Escrow"): [("STOCK", "30", "300", "all answers correct")],
@@ -88,13 +115,30 @@ EDITS = {
         ("COMMIT_INTERVAL", "2.0", "0", "5 missed"),
         ("BillingSink", "return clicks", "return sorted(clicks)", "5 missed"),
     ],
-    ("click_billing", "Nightly batch"): [("NightlyBatch", "= cutoff", "= 30", "exact")],
+    ("click_billing", "Nightly batch"): [
+        ("NightlyBatch", "= cutoff", "= 30", "exact"),
+        ("NightlyBatch", "async def session", RUNS_TWICE, "exact"),
+    ],
     ("lost_orders", "Three replicas"): [
         ("Replicas", '"b1", "c1"', '"a2", "a3"', "30 lost"),
         ("Replicas", "= 2", "= 1", "1 lost"),
         ("OneDisk", "= False", "= True", "5.6× space"),
     ],
-    ("noisy_tenant", "Hashing + quota"): [("QUOTA", "200", "2000", "39 of 39 hurt")],
+    ("noisy_tenant", "Hashing + quota"): [
+        ("QUOTA", "200", "2000", "39 of 39 hurt"),
+        (
+            "HashingWithQuota",
+            "(TENANTS)]",
+            QUARANTINE,
+            "Alice loses 93%",
+        ),
+    ],
+    ("revoked_access", "Signed token"): [
+        ("SignedTokens", "def start", FORGETS_TOKENS, "0 leaked"),
+    ],
+    ("revoked_access", "Follower reads"): [
+        ("FollowerReads", "return await", ASKS_BOTH, "60 ask leader"),
+    ],
     ("noisy_tenant", "Hashing"): [
         ("MAX_WAIT", "0.2", "100", "39 of 39 hurt"),
         ("TENANTS", "40", "10", "9 of 9 hurt"),

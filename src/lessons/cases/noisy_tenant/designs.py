@@ -1,6 +1,7 @@
 """Five ways to share the servers of a service among its tenants."""
 
 from dataclasses import dataclass
+from functools import cache
 
 from lessons.minimal.hash_ring import Ring, stable_hash
 
@@ -24,14 +25,22 @@ class Queue:
         return True
 
 
+RING = Ring()
+for server in SERVERS:
+    RING.add_node(server)
+
+
+@cache
+def clockwise(name: str) -> tuple[str, ...]:
+    """Return all servers, in the order in which they follow a name on the ring."""
+    return tuple(RING.preference_list(stable_hash(name), len(SERVERS)))
+
+
 class Hashing:
     """Spreads the keys of every tenant over all servers."""
 
     def __init__(self, width: int) -> None:
         self.width = width  # The servers per tenant, in the designs that limit them.
-        self.ring = Ring()
-        for server in SERVERS:
-            self.ring.add_node(server)
 
     def servers_of(self, tenant: int) -> list[str]:
         """Return the servers that may hold the tenant's keys."""
@@ -39,10 +48,9 @@ class Hashing:
 
     def replicas(self, tenant: int, key: int) -> list[str]:
         """Return the first two of the tenant's servers, clockwise from the key."""
-        position = stable_hash(f"{tenant}/{key}")
-        clockwise = self.ring.preference_list(position, len(SERVERS))
+        order = clockwise(f"{tenant}/{key}")
         allowed = self.servers_of(tenant)
-        return [server for server in clockwise if server in allowed][:2]
+        return [server for server in order if server in allowed][:2]
 
     def admits(self, tenant: int, now: float) -> bool:
         """Return whether a request may pass the entrance of the service."""
@@ -70,8 +78,7 @@ class ShuffleSharding(Hashing):
     """Gives each tenant its own pseudorandom combination of servers."""
 
     def servers_of(self, tenant: int) -> list[str]:
-        position = stable_hash(f"tenant {tenant}")
-        return self.ring.preference_list(position, self.width)
+        return list(clockwise(f"tenant {tenant}")[: self.width])
 
 
 QUOTA = 200  # Requests per second, for each tenant.

@@ -156,7 +156,7 @@ def run_day(design: str, day: Day, seed: int | str) -> Billed:
     books: Any = sim.node(ledger)
     # A stream job needs three intervals to notice a crash, and to recover.
     sim.run(until=min(LATEST, sim.now + 3 * getattr(books, "interval", 0)))
-    _let_finish(sim, books)
+    _let_finish(sim, books, set() if design == "Stream job" else set(clicks))
     charges = books.charges
     billed = [
         click._replace(billed=tuple(time for each, time in charges if each == name))
@@ -165,10 +165,11 @@ def run_day(design: str, day: Day, seed: int | str) -> Billed:
     return Billed(billed, saves, books.transactions)
 
 
-def _let_finish(sim: Simulation, books: designs.Ledger) -> None:
-    """Keep running while a slow design has yet to begin billing, or is still at it."""
+def _let_finish(sim: Simulation, books: designs.Ledger, awaited: set[str]) -> None:
+    """Keep running while a design is still billing, or might bill an awaited click."""
     while sim.now < LATEST:
-        if books.charges and all(time < sim.now - 3 for _, time in books.charges):
+        billed = dict(books.charges)
+        if billed and max(billed.values()) < sim.now - 3 and awaited <= billed.keys():
             return
         sim.run(until=sim.now + 1)
 

@@ -165,8 +165,9 @@ def sell(design: str, sale: Sale, seed: int | str = 1) -> Takings:
     sim = Simulation(seed, network=_network(list(servers), places))
     sim.add(list(servers), server)
     visit = type(buyer.__name__, (Visit, buyer), {})
+    leader = _first_leader(server, servers, seed) if design == "Raft" else None
     for name, (region, arrival) in buyers.items():
-        origin = "Virginia" if design == "Raft" else region  # Try the leader first.
+        origin = servers.get(leader or "", region)  # Try the leader's region first.
         order = sorted(servers, key=lambda each: round_trip(origin, servers[each]))
         sim.add(name, visit, region=region, arrival=arrival, servers=tuple(order))
     _inject(sim, sale, places)
@@ -193,6 +194,14 @@ def judge(purchases: Sequence[Purchase], recorded: int) -> list[Purchase]:
             outcome = "refused early"
         judged.append(purchase._replace(outcome=outcome))
     return judged
+
+
+def _first_leader(server: type[Node], places: dict[str, str], seed: int | str) -> Any:
+    """Rehearse the time before the sale, and return the leader, if there is one."""
+    sim = Simulation(seed, network=_network(list(places), places))
+    sim.add(list(places), server)
+    sim.run(until=OPENS)
+    return vars(sim.node("Virginia"))["leader"]
 
 
 def _network(servers: list[str], places: dict[str, str]) -> Network:

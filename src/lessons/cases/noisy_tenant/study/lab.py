@@ -45,10 +45,6 @@ class SharedService(Comparison[Traffic, Service]):
     def run(self, design: str) -> Service:
         return model.serve(design, self.settings, self.seed)
 
-    def recompute(self) -> None:
-        model.placement.cache_clear()
-        super().recompute()
-
     def strip(self, design: str) -> Strip:
         service = self.result(design)
         servers = [

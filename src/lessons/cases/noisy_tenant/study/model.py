@@ -1,8 +1,8 @@
 """A few seconds of traffic, in which one tenant misbehaves."""
 
-from collections.abc import Callable, Mapping
+from collections.abc import Mapping
 from dataclasses import dataclass
-from functools import cache, lru_cache
+from functools import lru_cache
 from random import Random
 from typing import NamedTuple
 
@@ -73,28 +73,19 @@ def requests(traffic: Traffic, seed: int | str) -> list[tuple[float, int, int]]:
     return [(now, tenant, int(rng.random() * KEYS)) for now, tenant in arrivals]
 
 
-@cache
-def placement(
-    design: type[designs.Hashing], width: int
-) -> Callable[[int, int], list[str]]:
-    """Return a design's ``replicas``, which searches the ring only once for a key."""
-    return cache(design(width).replicas)
-
-
 def serve(design: str, traffic: Traffic, seed: int | str = 1) -> Service:
     """Run the traffic on one of the `DESIGNS`. The seed decides times and keys."""
-    replicas = placement(DESIGNS[design], traffic.width)
     queues = {server: Queue(CAPACITY) for server in SERVERS}
-    entrance = DESIGNS[design](traffic.width)
+    service = DESIGNS[design](traffic.width)
     crashed = set()
     attempts = 1 if traffic.client == "No retries" else None
     offered = dict.fromkeys([*range(TENANTS), *SERVERS], 0)
     served = dict(offered)
     for now, tenant, key in requests(traffic, seed):
         offered[tenant] += 1
-        if not entrance.admits(tenant, now):
+        if not service.admits(tenant, now):
             continue
-        for server in replicas(tenant, key)[:attempts]:
+        for server in service.replicas(tenant, key)[:attempts]:
             offered[server] += 1
             if tenant == traffic.alice and traffic.trouble == "Poison requests":
                 crashed.add(server)

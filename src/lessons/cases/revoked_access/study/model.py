@@ -1,5 +1,6 @@
 """Alice revokes Bob's access and then posts, while Bob and Carol keep looking."""
 
+from collections.abc import Iterable
 from contextlib import suppress
 from dataclasses import dataclass
 from random import Random
@@ -100,16 +101,18 @@ class Viewers(designs.LeaderReads):
             for user in USERS:
                 self.spawn(self._view(user, second + 0.25 + rng.random() / 2))
 
-    def on_post(self, sender: str, post: Post) -> None:
-        """Keep the latest post."""
+    def on_post(self, sender: str, post: Post) -> Any:
+        """Keep the latest post, and pass it on if the design handles posts too."""
         self.latest = post
+        return getattr(super(), "on_post", lambda *_: None)(sender, post)
 
-    def call(self, to: str, *arguments: Any, **options: Any) -> Any:
+    def gather(self, to: Iterable[str], *arguments: Any, **options: Any) -> Any:
         """Note which view asks the leader: the running one, or else the newest."""
-        if to == "leader" and self.views:
+        to = list(to)
+        if "leader" in to and self.views:
             running = (n for n, check in self._checks.items() if check.cr_running)
             self._note(next(running, -1), is_remote=True)
-        return super().call(to, *arguments, **options)
+        return super().gather(to, *arguments, **options)
 
     def _note(self, number: int, **changes: Any) -> None:
         self.views[number] = self.views[number]._replace(**changes)
