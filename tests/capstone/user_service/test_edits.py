@@ -26,3 +26,13 @@ def test_giving_up_is_not_reported_as_a_success(monkeypatch) -> None:
         study = import_module(f"{STUDY}.experiments")
         monkeypatch.setattr(study, "PATIENCE", 2.0)
         assert study.time_to_success(study.Assembly, study.LEFTOVERS[0]) == "over 2"
+
+
+def test_instances_keep_their_own_settings_and_repository() -> None:
+    ours = 'type("Ours", (users.UserRepository,), {"is_ours": True})'
+    config = f"config=replace(self.config(), pool_size=7, repository_class={ours})"
+    with edited("user_service", "Assembly.front", "config=self.config()", config):
+        sim = import_module(f"{STUDY}.production").production()
+        sim.run(0.001)
+    assert sim.node("u1").config.pool_size == 7
+    assert sim.node("u1").config.repository_class.is_ours

@@ -4,11 +4,12 @@ from __future__ import annotations
 
 import json
 from contextlib import suppress
+from dataclasses import replace
 from itertools import count
 from typing import Any
 
 from lessons.capstone.user_service import GatewayClient, UserRecord
-from lessons.capstone.user_service.assembly import Assembly, run
+from lessons.capstone.user_service.assembly import Assembly, Instance, run
 from lessons.capstone.user_service.cache_aside import TTL, key_of
 from lessons.capstone.user_service.study.checks.assembling import (
     GATEWAYS,
@@ -23,6 +24,7 @@ from lessons.capstone.user_service.study.machines import (
     on_machine,
 )
 from lessons.capstone.user_service.study.on_call import OnCall
+from lessons.check import with_mixin
 from lessons.node import Client, TimedOut, check_int
 from lessons.operations.gateway import HttpRequest
 from lessons.replication.cache import CacheClient
@@ -141,8 +143,13 @@ def production(
         instances: The number of instances.
     """
     check_int("rate", rate, minimum=1)
-    nodes = assemble(design, instances, repository_class=ReleasedRepository)
-    nodes = {name: (on_machine(kind), given) for name, (kind, given) in nodes.items()}
+    servers = assemble(design, instances).items()
+    nodes = {name: (on_machine(kind), given) for name, (kind, given) in servers}
+    for kind, given in nodes.values():
+        if issubclass(kind, Instance):
+            config = given["config"]
+            released = with_mixin(config.repository_class, ReleasedRepository)
+            given["config"] = replace(config, repository_class=released)
     nodes["admin"] = Founder, nodes["admin"][1]
     monitor = nodes["monitor"][1]
     replicas = [name for shard in Assembly.shards for name in shard]

@@ -33,20 +33,23 @@ def assemble(
     def chosen(correct: type) -> Any:
         return design if issubclass(design, correct) else correct
 
+    def adapted(config: UserServiceConfig) -> UserServiceConfig:
+        return replace(
+            config,
+            pool_class=chosen(config.pool_class),
+            repository_class=chosen(config.repository_class),
+            cache_class=chosen(config.cache_class),
+            **changes,
+        )
+
     assembly: Assembly = chosen(Assembly)()
     vars(assembly).update(layout or {})
-    config = assembly.config()
-    config = replace(
-        config,
-        pool_class=chosen(config.pool_class),
-        repository_class=chosen(config.repository_class),
-        cache_class=chosen(config.cache_class),
-    )
-    config = replace(config, **changes)
     nodes: Servers = {}
     for name, (kind, arguments) in assembly.servers().items():
-        is_ours = isinstance(arguments.get("config"), UserServiceConfig)
-        nodes[name] = chosen(kind), arguments | ({"config": config} if is_ours else {})
+        if isinstance(arguments.get("config"), UserServiceConfig):
+            arguments = arguments | {"config": adapted(arguments["config"])}
+        nodes[name] = chosen(kind), arguments
+    config = adapted(assembly.config())
     lifecycle = replace(QUICK, check=assembly.health_check)
     admin = run("admin", Administrator, config=config, count=count, lifecycle=lifecycle)
     return nodes | admin
