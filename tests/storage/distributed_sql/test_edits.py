@@ -47,9 +47,20 @@ def test_a_longer_wait_is_never_a_violation(factor: int, outcome: str) -> None:
     assert "is violated" not in repr(report)
 
 
-def test_the_lab_does_not_blame_a_longer_wait() -> None:
-    with edited(*longer_wait(100)):
+@pytest.mark.parametrize(
+    ("wait", "verdicts"),
+    [
+        ("await self.sleep(100 * ", [True, True, True]),
+        ("await self.sleep(1000 * ", [True, True, True]),
+        ("for _ in range(10_000): await self.sleep(", [True, True]),
+        ("return (", [True, True, False]),
+    ],
+)
+def test_the_lab_blames_only_a_wait_that_cannot_end(
+    wait: str, verdicts: list[bool]
+) -> None:
+    with edited("distributed_sql", "Shard.resolve", "await self.sleep(", wait):
         model = import_module("lessons.storage.distributed_sql.study.lab.model")
         shard = import_module("lessons.minimal.distributed_sql").Shard
         run = model.CommitRun(shard, model.Plan())
-        assert all(each.holds for each in run.invariants())
+        assert [each.holds for each in run.invariants()] == verdicts

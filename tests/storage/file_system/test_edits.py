@@ -39,3 +39,10 @@ def test_the_lab_observes_the_replicas_and_the_use_of_leases() -> None:
         assert "2 of the servers" in import_module(board).FileBoard().caption
     with edited("file_system", "ChunkServer", "has_lease and ", ""):
         assert import_module(board).FileBoard().status("c1") == ("running", "")
+
+
+def test_the_lab_notices_old_data_that_has_the_current_version() -> None:
+    with edited("file_system", "ChunkServer.on_apply", "self.apply(mutation)", "True"):
+        board = import_module("lessons.storage.file_system.study.lab.board").FileBoard()
+        board.ask_read(board.chunk(0).servers[-1], 0)
+    assert not board.stale(0) and board.violates("NoStaleReads")

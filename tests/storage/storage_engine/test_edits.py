@@ -17,6 +17,7 @@ from tests.edits import edited, report_on
         ("LsmTree.scan", "sorted(", "list(", "violated"),
         ("LsmTree.write", "= True", "= False", "violated"),
         ("LsmTree.flush", "self.compact()", "pass", "stalled"),
+        ("LsmTree.flush", "not self.memtable", "True", "stalled"),
     ],
 )
 def test_a_harmful_edit_is_exposed(

@@ -57,6 +57,7 @@ class WatchedCoordinator(Coordinator):
         self.expected = row_by_row(table, query)
 
     def start(self) -> None:
+        super().start()
         self.submit(self.query)
 
     @property

@@ -52,6 +52,7 @@ class WatchedShard(Shard):
 
     def start(self) -> None:
         self.ended: dict[int, int | None] = {}
+        super().start()
 
     @property
     def latest(self) -> Pairs:

@@ -15,6 +15,7 @@ from lessons.storage.distributed_sql.study.minimal_scenarios import (
     NothingStaysPrepared,
     TotalIsConstant,
     bank,
+    still_prepared,
 )
 from lessons.storage.distributed_sql.study.minimal_view import label
 from lessons.trace import Changed, Sent, TraceEvent
@@ -27,6 +28,7 @@ LAST_FAULT = 75
 LAST_QUERY = 95
 SPAN = 180
 HOME = "s1"
+MAX_EVENTS = 2000  # After the first second, since edited code may never fall silent.
 
 
 class Statement(NamedTuple):
@@ -103,7 +105,9 @@ class CommitRun:
         if plan.lost:
             self._lose_messages()
         sim.run(1.0)
-        self.is_stuck = bool(NothingStaysPrepared(sim))  # This may run it further.
+        is_busy = all(sim.step() for _ in range(MAX_EVENTS))
+        self.is_waiting = is_busy and bool(still_prepared(sim))
+        self.is_stuck = not is_busy and bool(still_prepared(sim))
         self.trace = sim.trace
         self.state = sim.state
         self.messages = [
@@ -154,12 +158,13 @@ class CommitRun:
         return self.has_sent("n1", "commit?") and self.state["n1"].answer == "aborted"
 
     def invariants(self) -> list[InvariantStatus]:
-        """Return the verdict on each invariant."""
-        return [
+        """Return the verdict on each invariant that the run has decided."""
+        verdicts = [
             InvariantStatus.of(CommitsAreAtomic, not CommitsAreAtomic(self.state)),
             InvariantStatus.of(IndexMatchesTable, not IndexMatchesTable(self.state)),
             InvariantStatus.of(NothingStaysPrepared, not self.is_stuck),
         ]
+        return verdicts[:-1] if self.is_waiting else verdicts
 
     def story(self) -> tuple[str, str]:
         """Return a sentence that explains the outcome, and its tone."""
@@ -169,6 +174,8 @@ class CommitRun:
             return f"{problem}, because {reason}.", "failed"
         if self.is_stuck:
             return "n1's outcome never arrives, so the writes stay prepared.", "failed"
+        if self.is_waiting:
+            return f"A write is still prepared after {self.sim.now:.0f} s.", "pending"
         if self.rolled_forward:
             return (
                 f"{other} is not told in time, and proposes an abort. But s1 has "

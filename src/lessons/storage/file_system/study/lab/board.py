@@ -85,6 +85,7 @@ class FileBoard(Board):
         expired.lease_until = -inf
         self.uses_leases = not expired.is_current(1)
         self.acknowledged: dict[int, str] = {}
+        self.unconfirmed: dict[int, set[str]] = {0: set(), 1: set()}  # Since then.
         self.writes = 0
         self.served_stale = False
         self.refused_current = False
@@ -160,12 +161,14 @@ class FileBoard(Board):
         try:
             self.sim.complete("alice", write, WRITE_TIMEOUT)
         except TimeoutError:
+            self.unconfirmed[index].add(word)
             self.caption = (
                 "Alice gives up. The write needs a new version, but the master hears "
                 "from no current replica."
             )
         else:
             self.acknowledged[index] = word
+            self.unconfirmed[index].clear()
             self._observe_replicas()
             chunk = self.chunk(index)
             self.caption = (
@@ -232,13 +235,14 @@ class FileBoard(Board):
             self.caption = f"Bob gets no answer, because {self._refusal(server)}."
             self.tone = "pending"
             return
-        self.served_stale |= is_stale
-        self.last_read = (index, as_text(reply.data))
+        word = as_text(reply.data)
+        self.last_read = (index, word)
         knows = "has not heard of" if is_stale else "has the current"
         self.caption = (
-            f"Bob reads “{as_text(reply.data)}” from {server}, which {knows} version "
-            f"{chunk.version}."
+            f"Bob reads “{word}” from {server}, which {knows} version {chunk.version}."
         )
+        is_stale |= word not in {self.acknowledged.get(index), *self.unconfirmed[index]}
+        self.served_stale |= is_stale
         self.tone = "failed" if is_stale else "ok"
 
     def _refusal(self, server: str) -> str:

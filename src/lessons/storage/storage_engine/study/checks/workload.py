@@ -88,7 +88,8 @@ class ModelTester:
 
     def _flush(self) -> None:
         self.engine.flush()
-        self.acked = len(self.states) - 1
+        if isinstance(self.engine, Engine):  # The listing's flush promises no sync.
+            self.acked = len(self.states) - 1
 
     def _auto_compact(self) -> None:
         while self.engine.background_step():
