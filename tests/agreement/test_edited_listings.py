@@ -20,6 +20,7 @@ UNSAFE = [
     ("isolation", "Shard", "keys.update(other.writes)", "pass", "Serializable"),
     ("isolation", "Transaction", "read.covers(key)", "False", "Serializable"),
     ("byzantine", "Replica", "len(signers) >= self.quorum and ", "", PBFT),
+    ("byzantine", "Replica", "f: int = 1", "f: int = 0", PBFT),
     ("byzantine", "Replica", "self.accepted = {}", "pass", PBFT),
     ("byzantine", "Replica", ": proposal.view)", ": -proposal.view)", PBFT),
 ]
@@ -56,6 +57,32 @@ def test_the_lock_and_its_lab_use_the_edited_ttl():
         board.ask_resume(3.0)
     first = board.outcome.grants[0]
     assert first.end - first.start == pytest.approx(2.0)
+
+
+def test_the_lab_of_pbft_uses_the_edited_number_of_faults():
+    with edited("byzantine", "Replica", "f: int = 1", "f: int = 2"):
+        board = import_module("lessons.agreement.byzantine.study.lab.board").LiarBoard()
+    assert board.replica("r1").quorum == 4
+
+
+def test_the_servers_keep_the_store_that_the_listing_creates():
+    store = 'Store(); self.store.data["list"] = "salt "'
+    with edited("replicated_kv", "KVServer", "Store()", store):
+        lab = import_module("lessons.agreement.replicated_kv.study.lab.board")
+        board = lab.RetryBoard()
+        board.ask_send("n1")
+    assert board.items("n1") == ["salt", "milk"]
+    assert len(board.server("n1").effects) == 1
+
+
+def test_raft_finds_its_initial_log_in_the_edited_format():
+    saved = '"state", (self.term, self.voted_for, self.log)'
+    with edited("raft", "RaftServer.persist", saved, '"other", self.log'):
+        study = import_module("lessons.agreement.raft.study.minimal_scenarios")
+        sim = study.divergent_logs()
+        sim.run(0.01)
+    assert "state" not in list(sim.node("n2").disk.keys())
+    assert sim.node("n2").last_index == 2
 
 
 def test_the_lab_of_two_phase_commit_uses_the_edited_timeout():

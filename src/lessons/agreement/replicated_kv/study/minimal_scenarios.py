@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterator
 from contextlib import suppress
+from functools import partial
 from random import Random
 from typing import ClassVar
 
@@ -20,7 +21,6 @@ from lessons.minimal.replicated_kv import (
     KVServer,
     OutcomeUnknown,
     Result,
-    Store,
 )
 from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
 
@@ -30,35 +30,24 @@ NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 OPERATIONS = 6  # For each client in a random run.
 
 
-class RecordingStore(Store):
-    """Reports each command that it executes."""
-
-    def __init__(self, report: Callable[[Command], None]) -> None:
-        super().__init__()
-        self.report = report
-
-    def execute(self, command: Command) -> Result:
-        """Report the command, and execute it."""
-        self.report(command)
-        return super().execute(command)
-
-
 class Audited(KVServer):
     """Exposes the fields that the full package's invariants read."""
 
     watched: ClassVar[tuple[str, ...]] = ("effects", "last_applied", "digest")
 
     def __init__(self, election_timeout: tuple[float, float] | None = None) -> None:
+        super().__init__()
         self.election_timeout = election_timeout or self.election_timeout
 
     def start(self) -> None:
         self.effects: tuple[tuple[int, str, int], ...] = ()
         super().start()
-        self.store = RecordingStore(self.record)
+        vars(self.store)["execute"] = partial(self.record, self.store.execute)
 
-    def record(self, command: Command) -> None:
-        """Note the log index at which a request was executed."""
+    def record(self, execute: Callable[[Command], Result], command: Command) -> Result:
+        """Execute a request, and note the log index at which that happened."""
         self.effects += ((self.last_applied, command.session, command.sequence),)
+        return execute(command)
 
     @property
     def digest(self) -> str:

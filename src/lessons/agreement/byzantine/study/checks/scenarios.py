@@ -30,6 +30,7 @@ from lessons.sim import Constant, Exponential, Link, Nemesis, Simulation, Unifor
 
 Design = type[Replica]
 STEADY = Link(Constant(0.01))
+F = Replica((), Keys("")).f  # The listing's default.
 
 
 def names(n: int) -> tuple[str, ...]:
@@ -41,7 +42,7 @@ def cluster(
     design: Design = Replica,
     *,
     n: int = 4,
-    f: int = 1,
+    f: int = F,
     faulty: Mapping[str, Design] | None = None,
     seed: int | str = 1,
     network: Link = STEADY,

@@ -76,19 +76,24 @@ class WatchedMinimal(minimal.RaftServer):
         term: int = 0,
         log: str = "",
     ) -> None:
+        super().__init__()
         self.election_timeout = election_timeout or self.election_timeout
         self.heartbeat_interval = heartbeat_interval or self.heartbeat_interval
         entries = [
             minimal.Entry(int(word[0]), word[1:] or None) for word in log.split()
         ]
-        self.initial_state = (term, None, [minimal.Entry(0, None), *entries])
+        self.initial_state = (term, entries)
 
     def start(self) -> None:
-        if not self.disk.keys():
-            self.disk.put("state", self.initial_state)
+        if is_new := not self.disk.keys():
+            self.disk.put("has started", True)
             self.disk.sync()
         self.converted: tuple[list[minimal.Entry], tuple[Entry, ...]] = ([], ())
         super().start()
+        if is_new and any(self.initial_state):  # Only the listing knows its format.
+            self.term, entries = self.initial_state
+            self.log = [*self.log, *entries]
+            self.persist()
 
     @property
     def entries(self) -> tuple[Entry, ...]:
