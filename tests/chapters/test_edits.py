@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import pkgutil
 import re
 from functools import partial
+from importlib import import_module
 from pathlib import Path
 from typing import Any
 
@@ -99,6 +101,21 @@ def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -
 def test_the_listing_passes_300_seeds(chapter: str) -> None:
     for name, scenario in listing_sweeps(chapter).items():
         assert list(map(str, sweep(scenario, range(300)).failures)) == [], name
+
+
+@pytest.mark.parametrize("chapter", [*CORE, *case_studies()])
+def test_instrumentation_runs_a_start_or_constructor_that_a_reader_adds(
+    chapter: str,
+) -> None:
+    study = import_module(f"lessons.{chapter.replace('/', '.')}.study")
+    for found in pkgutil.walk_packages(study.__path__, f"{study.__name__}."):
+        if re.search("naive|cluster|real", found.name):
+            continue
+        for kind in vars(import_module(found.name)).values():
+            homes = [base.__module__ for base in getattr(kind, "__mro__", ())]
+            if homes[:1] == [found.name] and listing_module(chapter) in homes:
+                for name in vars(kind).keys() & {"__init__", "start"}:
+                    assert "super" in vars(kind)[name].__code__.co_names, (kind, name)
 
 
 @pytest.mark.parametrize("page", [*CORE, "capstone/user_service", *case_studies()])

@@ -1,9 +1,12 @@
 """The checks of the first chapters notice a mistake in each part of their listings."""
 
+from importlib import import_module
+
 import pytest
 
 from lessons.chapters import declaration
 from lessons.check import sweep
+from lessons.lab import Stage
 from tests.edits import edited, report_on
 
 pytestmark = pytest.mark.extended
@@ -86,3 +89,60 @@ def test_the_checks_follow_the_listings_own_choices(chapter, definition, old, ne
         sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")
         for name in declaration(chapter, "checks.scenarios", "LISTING_SWEEPS"):
             assert sweep(sweeps[name], range(2)).holds, name
+
+
+def board_module(chapter):
+    return import_module(f"lessons.{chapter.replace('/', '.')}.study.lab.board")
+
+
+def test_the_broadcast_lab_does_not_blame_a_slow_retransmission():
+    with edited("system_models", "TIMEOUT", "0.05", "0.5"):
+        board = board_module("foundations/system_models").BroadcastBoard()
+        board.ask_lose("server", "shop1", 15, 5)
+        assert not board.violates() and board.draw(Stage()).tone == "pending"
+        board.ask_crash("server", 100)
+        assert board.violates("BroadcastAgreement")
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [("key_hash >> (256 - self.bits)", "key_hash % 8"), ("json.dumps", "repr")],
+)
+def test_the_merkle_lab_uses_the_listings_buckets(old, new):
+    with edited("merkle_trees", "BucketTree", old, new):
+        board = board_module("foundations/merkle_trees").TreeBoard()
+        tree = board.pair.tree("n1")
+        leaf = tree.bucket_of("fig")
+        for level in range(3):
+            board.ask_pick(leaf >> level ^ 1)
+        assert board.pair.is_proved()
+        picture = board.draw(Stage())
+    drawn = repr(vars(picture.content))
+    order = sorted(("ham", "egg", "cod", "jam", "fig"), key=drawn.index)
+    assert order == sorted(order, key=tree.bucket_of)
+    assert ("0 keys" in picture.alt) == (not all(tree.buckets.values()))
+
+
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("token.node != node", "True"),
+        ("insort(self.tokens, ", "self.tokens.append("),
+        ("stable_hash(key))", "stable_hash(key[:7]))"),
+        ("#{number}", "#{len(self.tokens)}"),
+    ],
+)
+def test_the_rings_lab_places_keys_as_the_edited_ring_does(old, new):
+    with edited("hash_ring", "Ring", old, new):
+        model = import_module("lessons.partitioning.hash_ring.study.lab.model")
+        board = board_module("partitioning/hash_ring").RingBoard()
+        machines = dict.fromkeys("ABC", model.Machine())
+        cluster = model.Cluster(model.Ring, 1, machines, vnodes=4)
+        board.change = model.Change(cluster, cluster)
+        board.ask_remove("B")
+        board.draw(Stage())
+        ring = model.Ring()
+        for name in machines:
+            ring.add_node(f"{name}.{model.SITE}", 4)
+        ring.remove_node(f"B.{model.SITE}")
+    assert board.cluster.owners == [ring.owner(key)[0] for key in model.sample_keys(1)]

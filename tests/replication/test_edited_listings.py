@@ -114,3 +114,30 @@ def test_a_short_lease_causes_more_queries_but_no_violation():
         sim = study("cache", "minimal_scenarios").three_misses()
         assert sim.run(until=0.6).violation is None
         assert sim.state["database"].queries == 3
+
+
+def test_the_cache_lab_shows_what_the_reader_was_given():
+    with edited("cache", "LRUCache.get", " or entry.expires <= now", ""):
+        board = study("cache", "lab.board").CacheBoard()
+        board.ask_start("alice")
+        board.ask_deliver("alice")
+        board.ask_deliver("alice")
+        for _ in range(4):
+            board.ask_wait()
+        board.ask_start("carol")
+    assert (board.rows[-1].text, board.tone) == ("reads 10", "ok")
+
+
+def test_scripts_that_need_other_timings_scale_the_edited_ones():
+    with edited("quorums", "RegisterClient", "= 0.2", "= 0.001"):
+        for name in ("split_cluster", "two_readers"):
+            sim = getattr(study("quorums", "minimal_scenarios"), name)()
+            assert started(sim, "alice").timeout < 0.01
+    with edited("consistency_models", "Follower", "= 0.2", "= 0.002"):
+        sim = study("consistency_models", "checks.scenarios").vanishing_comment()
+        assert started(sim, "f1").fetch_interval < 0.1
+
+
+def test_the_order_is_built_from_the_checkers_initial_value():
+    with edited("verification", "Checker", "Hashable = 0", "Hashable = 7"):
+        assert study("verification", "lab.model").Ordering("Two writes").values == [7]

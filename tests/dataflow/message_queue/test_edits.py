@@ -1,8 +1,10 @@
 """The chapter's checks follow a reader's edit of the listing."""
 
+from importlib import import_module
+
 import pytest
 
-from tests.edits import report_on
+from tests.edits import edited, report_on
 
 
 @pytest.mark.extended
@@ -28,3 +30,11 @@ def test_a_harmful_edit_is_exposed(
 ) -> None:
     report = report_on("message_queue", definition, old, new)
     assert report.outcome == outcome, report
+
+
+def test_the_consumer_runs_the_edited_process(capsys) -> None:
+    new = '"""; print("got", record.value)'
+    with edited("message_queue", "Consumer.process", 'this."""', f"this.{new}"):
+        study = import_module("lessons.dataflow.message_queue.study.minimal_scenarios")
+        study.consumer_crash().run(1.0)
+    assert "got A" in capsys.readouterr().out

@@ -37,3 +37,10 @@ def test_a_scenario_keeps_the_listings_defaults() -> None:
         sim = scenarios.small_shop()
         sim.run(0.01)
         assert sim.node("g1").attempts == 2
+
+
+def test_the_lab_uses_a_smaller_burst() -> None:
+    with edited("gateway", "Gateway", "burst: float = 100.0", "burst: float = 2.0"):
+        lab = import_module("lessons.operations.gateway.study.lab.board")
+        samples = lab.GatewayBoard().traffic.samples
+    assert max(each.tokens for each in samples) == 2

@@ -1,8 +1,10 @@
 """The chapter's checks and scenarios follow a reader's edit of the listing."""
 
+from importlib import import_module
+
 import pytest
 
-from tests.edits import report_on
+from tests.edits import edited, report_on
 
 pytestmark = pytest.mark.extended
 
@@ -24,3 +26,12 @@ def test_the_verdict_on_an_edit(
 ) -> None:
     report = report_on("service_registry", definition, old, new)
     assert f"{report.outcome} {report.name}".startswith(verdict), report
+
+
+def test_time_passes_in_the_lab_although_heartbeats_are_frequent() -> None:
+    with edited("service_registry", "HEARTBEAT_INTERVAL", "10.0", "0.4"):
+        lab = import_module("lessons.operations.service_registry.study.lab.board")
+        board = lab.RegistryBoard()
+        before = board.sim.now
+        board.ask_wait()
+    assert board.sim.now > before

@@ -63,6 +63,7 @@ class WatchedProducer(Producer):
     acknowledged: tuple[tuple[int, str], ...] = ()
 
     def __init__(self, count: int = 0) -> None:
+        super().__init__()
         self.count = count
 
     async def session(self) -> None:
@@ -88,6 +89,7 @@ class WatchedConsumer(Consumer):
     async def process(self, record: Record) -> None:
         """Work on a record."""
         await self.sleep(0.1)
+        await super().process(record)
         self.begin("process", record.value).ok()
 
 

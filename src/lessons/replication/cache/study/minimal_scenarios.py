@@ -48,6 +48,7 @@ class SlowDatabase(Database):
     held: list[Record] | None = None
 
     def __init__(self, query_time: float, update_time: float = 0.0) -> None:
+        super().__init__()
         self.query_time = query_time
         self.update_time = update_time
 
@@ -55,6 +56,7 @@ class SlowDatabase(Database):
         """Start with no queries."""
         self.queries = 0
         self.replies: tuple[tuple[str, str], ...] = ()
+        super().start()
 
     def current(self, key: str) -> Record:
         """Return the stored record, or the initial price."""

@@ -71,6 +71,7 @@ class Dashboard(minimal.Aggregator):
 
     def start(self) -> None:
         """Start with no reports."""
+        super().start()
         self.cells = tuple(self.empty.cells)
         self.received: tuple[tuple[str, int, int], ...] = ()
 

@@ -22,11 +22,14 @@ from lessons.lab import (
 )
 from lessons.minimal.merkle_trees import Replica
 
-PATH = [(len(KEYS) + KEYS.index(PROVED)) >> level for level in range(BITS + 1)]
-
 
 def _edit(key: str) -> Step:
     return Step(f"Click n2's value of {key}.", ask("edit", "n2", key))
+
+
+def _pick(level: int) -> Step:
+    text = "Click the next sibling on the way up."
+    return Step(text, lambda board: ask("pick", board.pair.path()[level] ^ 1))
 
 
 DESIGNS = {
@@ -76,14 +79,11 @@ CHALLENGES = (
         goal=lambda board: board.pair.is_proved(),
         near_misses=[
             (
-                lambda board: board.pair.proof.intersection(PATH),
+                lambda board: board.pair.proof.intersection(board.pair.path()),
                 f"The client computes the hashes above {PROVED} itself. Send others.",
             )
         ],
-        solution=[
-            Step("Click the next sibling on the way up.", ask("pick", node ^ 1))
-            for node in PATH[:-1]
-        ],
+        solution=[*map(_pick, range(BITS))],
         setup=[],
     ),
     Challenge(

@@ -1,19 +1,32 @@
 """Two replicas with one key in each of eight buckets."""
 
-import json
+from copy import deepcopy
 
 from lessons.check import with_mixin
 from lessons.foundations.merkle_trees.study.minimal_scenarios import (
     NEVER,
     WatchedReplica,
 )
+from lessons.minimal import merkle_trees as minimal
 from lessons.minimal.merkle_trees import BucketTree, Replica, verify_inclusion
 from lessons.sim import Constant, Link, Simulation
 
 BITS = 3
-KEYS = ("ham", "egg", "cod", "jam", "fig", "tea", "yam", "soy")  # In bucket order.
+KEYS = ("ham", "egg", "cod", "jam", "fig", "tea", "yam", "soy")  # One per bucket.
 REPLICAS = ("n1", "n2")
 PROVED = "fig"  # The key for which the reader assembles a proof.
+
+
+def _entry(tree: BucketTree, leaf: int) -> bytes:
+    """Return a bucket in the listing's own encoding, by leaving out its hash."""
+    tree = deepcopy(tree)
+    leaf_hash = minimal.leaf_hash
+    minimal.leaf_hash = lambda entry: entry
+    try:
+        tree.rehash(leaf)
+    finally:
+        minimal.leaf_hash = leaf_hash
+    return tree.hashes[leaf]
 
 
 class ReplicaPair:
@@ -44,6 +57,15 @@ class ReplicaPair:
         replica = self.sim.node(name)
         assert isinstance(replica, Replica)
         return replica.tree
+
+    def keys(self) -> list[str]:
+        """Return the keys in the order of their buckets."""
+        return sorted(KEYS, key=self.tree("n1").bucket_of)
+
+    def path(self) -> list[int]:
+        """Return the nodes from the proved key's leaf up to the root."""
+        leaf = self.tree("n1").bucket_of(PROVED)
+        return [leaf >> level for level in range(BITS + 1)]
 
     def value(self, name: str, key: str) -> str:
         """Return a replica's value for a key."""
@@ -90,8 +112,7 @@ class ReplicaPair:
     def is_proved(self) -> bool:
         """Return whether the verifier accepts the chosen hashes, lowest first."""
         tree = self.tree("n1")
-        bucket = tree.buckets[tree.bucket_of(PROVED)]
-        entry = json.dumps(sorted(bucket.items())).encode()
+        entry = _entry(tree, tree.bucket_of(PROVED))
         path = [tree.hashes[node] for node in sorted(self.proof, reverse=True)]
         index = tree.bucket_of(PROVED) - len(tree.buckets)
         return verify_inclusion(entry, index, path, len(KEYS), tree.hashes[1])

@@ -31,7 +31,7 @@ class TreePicture:
                 sketch.phrases.append(f"{name}'s tree is empty")
             for node in self.pair.tree(name).hashes:
                 self._hash(name, node)
-        for node, key in enumerate(KEYS, start=len(KEYS)):
+        for node, key in enumerate(self.pair.keys(), start=len(KEYS)):
             self._values(node, key)
         if self.pair.compared:
             text = f"hashes sent: {len(self.pair.compared)}"
@@ -56,6 +56,10 @@ class TreePicture:
         else:
             self.sketch.phrases.append(f"{name} has the root {digest}")
         self.sketch.layer = 1
+        count = sum(pair.tree(name).bucket_of(key) == node for key in KEYS)
+        if node >= len(KEYS) and count != 1:  # An edit has moved keys between buckets.
+            remark = remark or f"{count} keys"
+            self.sketch.phrases.append(f"{name}'s leaf {digest} has {count} keys")
         shape = card(f"{digest}\n{remark}", self.size, 34, tone)
         if name == "n1":
             label = f"Use hash {node} in the proof"

@@ -46,6 +46,7 @@ class Depositor(AccountClient):
     requested = 0
 
     def __init__(self, deposits: int = 1) -> None:
+        super().__init__()
         self.deposits = deposits
 
     async def session(self) -> None:

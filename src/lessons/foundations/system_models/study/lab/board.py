@@ -91,6 +91,8 @@ class BroadcastBoard(Board):
             return f"{outcome.disagreement}, and no survivor will send it.", "failed"
         if outcome.disorder:
             return f"{outcome.disorder}, whose packet was lost.", "failed"
+        if outcome.missing:
+            return f"{outcome.missing} so far, but may still receive it.", "pending"
         if END not in outcome.crashes.values():
             return "Every node crashes, so agreement promises nothing.", "pending"
         if self.is_not_uniform():

@@ -5,6 +5,7 @@ from typing import NamedTuple
 
 from lessons.check import with_mixin
 from lessons.foundations.system_models.study.checks.invariants import (
+    BroadcastAgreement,
     FifoOrder,
     disagreement,
 )
@@ -54,7 +55,9 @@ class Outcome:
         self.lost = lost
         self.crashes = crashes
         self.flights = list(_flights(sim))
-        self.disagreement = disagreement(sim.state)
+        self.missing = disagreement(sim.state)
+        #: The same, but only if no retransmission can still repair it.
+        self.disagreement = BroadcastAgreement(sim.world)(sim.state) and self.missing
         self.disorder = FifoOrder(sim.state)
         #: The time and price of each delivery, for each node.
         self.deliveries: dict[str, list[tuple[int, int]]] = {name: [] for name in NODES}

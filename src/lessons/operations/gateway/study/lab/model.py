@@ -18,7 +18,7 @@ from lessons.operations.gateway.study.minimal_scenarios import (
 
 DURATION = 3  # Seconds.
 DEADLINE = 1.0  # Seconds for which a user waits.
-BURST = 5
+BURST = min(5, Gateway({}, {}).burst)  # The picture has room for five tokens.
 SAMPLES = 10  # Of the gateway's state, per second.
 FAULTY_EVERY = 2  # If there is a faulty page, one request in this many is for it.
 

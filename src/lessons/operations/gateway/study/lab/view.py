@@ -72,7 +72,7 @@ def _draw_gateway(sketch: Sketch, area: Rect, sample: Sample) -> None:
     sketch.rect("gateway", area, "box")
     sketch.text("gateway name", area.cx, area.y + 14, "Gateway", "bold", 12)
     buckets = (
-        ("tokens", sample.tokens, BURST, "new", area.y + 92),
+        ("tokens", sample.tokens, int(BURST), "new", area.y + 92),
         ("retries", sample.budget, 3, "pending", area.bottom - 42),
     )
     for name, level, size, tone, floor in buckets:

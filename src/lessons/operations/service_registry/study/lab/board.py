@@ -52,7 +52,7 @@ class RegistryBoard(SteppedBoard):
         self._record(8)
 
     def _record(self, seconds: float) -> None:
-        for _ in range(round(seconds)):
+        for _ in range(max(1, round(seconds))):
             self.advance(1)
             self.samples.append(self._sample())
 

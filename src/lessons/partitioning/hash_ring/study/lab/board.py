@@ -108,8 +108,7 @@ class RingBoard(Board):
     def ask_remove(self, node: str) -> None:
         """Remove a node for good. If it is running, it hands its keys over first."""
         self._machine(node)
-        others = {n: each for n, each in self.cluster.machines.items() if n != node}
-        self._apply(replace(self.cluster, machines=others), f"{node} leaves", node)
+        self._apply(self.cluster.without(node), f"{node} leaves", node)
 
     def ask_set_weight(self, node: str, weight: float = 2) -> None:
         """Change a node's weight, and so its number of tokens."""

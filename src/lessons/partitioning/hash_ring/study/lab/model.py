@@ -7,7 +7,7 @@ from dataclasses import dataclass, field, replace
 from functools import cached_property, lru_cache
 
 from lessons.lab import InvalidLabRequest
-from lessons.minimal.hash_ring import Ring, Token, modulo_owner, stable_hash
+from lessons.minimal.hash_ring import Ring, modulo_owner, stable_hash
 from lessons.partitioning.hash_ring.hashing import RING_SIZE
 from lessons.partitioning.hash_ring.placement import Member
 from lessons.partitioning.hash_ring.ring import HashRing
@@ -49,15 +49,22 @@ def sample_keys(seed: int | str) -> dict[str, int]:
     return {key: stable_hash(key) for key in keys}
 
 
-@lru_cache(maxsize=128)
-def hashed_tokens(name: str, vnodes: int, weight: float) -> list[int]:
-    """Return a node's positions, starting with the one that it always has."""
+@lru_cache(maxsize=32)
+def hashed_tokens(
+    weights: tuple[tuple[str, float], ...], vnodes: int
+) -> dict[str, list[int]]:
+    """Return each node's positions, starting with the one that it always has."""
     one = Ring()
-    one.add_node(f"{name}.{SITE}", 1)
     every = Ring()
-    every.add_node(f"{name}.{SITE}", vnodes, weight)
-    tokens = sorted(every.tokens, key=lambda token: token not in one.tokens)
-    return [token.position for token in tokens]
+    for name, weight in weights:
+        one.add_node(f"{name}.{SITE}", 1)
+        every.add_node(f"{name}.{SITE}", vnodes, weight)
+    first = set(one.tokens)
+    tokens = sorted(every.tokens, key=lambda token: token not in first)
+    return {
+        name: [token.position for token in tokens if token.node == f"{name}.{SITE}"]
+        for name, _ in weights
+    }
 
 
 @lru_cache(maxsize=32)
@@ -75,11 +82,18 @@ class Cluster:
     machines: Mapping[str, Machine]
     vnodes: int = 1
     replicas: int = 1
+    departed: Mapping[str, Machine] = field(default_factory=dict)
 
     def with_machine(self, name: str, machine: Machine) -> Cluster:
         """Return a copy in which a node is added or replaced."""
         machines = {**self.machines, name: machine}
         return replace(self, machines=dict(sorted(machines.items())))
+
+    def without(self, name: str) -> Cluster:
+        """Return a copy from which a node has been removed."""
+        others = dict(self.machines)
+        departed = {**self.departed, name: others.pop(name)}
+        return replace(self, machines=others, departed=departed)
 
     def with_token(self, name: str, number: int, turn: float) -> Cluster:
         """Return a copy in which a node's token is at a fraction of the ring.
@@ -88,7 +102,7 @@ class Cluster:
             InvalidLabRequest: The node has no token with that number.
         """
         machine = self.machines[name]
-        hashed = hashed_tokens(name, self.vnodes, machine.weight)
+        hashed = self._hashed[name]
         if not 0 <= number < len(hashed):
             raise InvalidLabRequest(
                 f"{name} has only the tokens 0 to {len(hashed) - 1}"
@@ -101,18 +115,29 @@ class Cluster:
         """The nodes that are on the ring."""
         return tuple(name for name, machine in self.machines.items() if machine.up)
 
+    @cached_property
+    def joined(self) -> dict[str, Machine]:
+        """Every node that has been on the ring."""
+        return dict(sorted({**self.departed, **self.machines}.items()))
+
+    @cached_property
+    def _hashed(self) -> dict[str, list[int]]:
+        weights = tuple((name, each.weight) for name, each in self.joined.items())
+        return hashed_tokens(weights, self.vnodes)
+
     def tokens_of(self, name: str) -> list[int]:
         """Return the positions of a node's tokens."""
-        machine = self.machines[name]
-        hashed = hashed_tokens(name, self.vnodes, machine.weight)
-        return [machine.moved.get(position, position) for position in hashed]
+        moved = self.joined[name].moved
+        return [moved.get(position, position) for position in self._hashed[name]]
 
     @cached_property
     def ring(self) -> Ring:
         """The ring of the running nodes."""
-        tokens = (Token(at, n) for n in self.machines for at in self.tokens_of(n))
-        ring = self.design(sorted(tokens))
-        for name in self.machines:
+        ring = self.design()
+        for name in self.joined:
+            for position in self.tokens_of(name):
+                ring.add_token(position, name)
+        for name in self.joined:
             if name not in self.running:
                 ring.remove_node(name)
         return ring
@@ -120,7 +145,7 @@ class Cluster:
     @cached_property
     def owners(self) -> list[str]:
         """The owner of each sample key."""
-        return list(map(self.ring.owner_at, sample_keys(self.seed).values()))
+        return list(map(self.ring.owner, sample_keys(self.seed)))
 
     @cached_property
     def holders(self) -> list[list[str]]:

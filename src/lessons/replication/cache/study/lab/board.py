@@ -111,22 +111,19 @@ class CacheBoard(SteppedBoard):
         if not self.is_retrying(client):
             self.sim.faults.ask(client, "read")
         self.advance(STEP)
+        value = self.sim.state[client].status.removeprefix("read ")
         if self.next_of(client):
             lease = ", with a lease" if self.holder else ""
             self.tell(f"{name} misses, so she starts to load the price{lease}.")
         elif self.is_retrying(client):
             self.tell(f"{name} must retry: {self.holder} has the lease.", "pending")
-        elif self.cached == self.price:
-            self.tell(f"{name} hits, and reads {self.cached} without a query.", "ok")
+        elif value == self.price:
+            self.tell(f"{name} hits, and reads {value} without a query.", "ok")
         elif self.next_of("bob"):
-            self.tell(
-                f"{name} may read {self.cached}: Bob has not finished.", "pending"
-            )
+            self.tell(f"{name} may read {value}: Bob has not finished.", "pending")
         else:
-            self.tell(
-                f"{name} reads {self.cached}, but Bob wrote {self.price}.", "failed"
-            )
-        answer = f"{'✕ ' * (self.tone == 'failed')}reads {self.cached}"
+            self.tell(f"{name} reads {value}, but Bob wrote {self.price}.", "failed")
+        answer = f"{'✕ ' * (self.tone == 'failed')}reads {value}"
         if self.sim.state[client].status == "reading":
             answer = "miss" if self.next_of(client) else "retry"
         self._record("cache", client, answer, self.tone)

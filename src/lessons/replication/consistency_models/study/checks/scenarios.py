@@ -51,6 +51,7 @@ SHARD_A = Shard("A", "leader-a", ("a1", "a2"), end_key="y")
 SHARD_B = Shard("B", "leader-b", ("b1", "b2"), first_key="y")
 INVARIANTS = (LogPrefix, MonotonicReads, ReadYourWrites)
 FAST = Link(Constant(0.01))
+RARELY = 25 * Follower("leader").fetch_interval
 FAULTS = Nemesis(("crash", "pause", "partition"), every=0.25, duration=0.15)
 #: Bob reads Alice's x and writes y. Carol reads y, and then x from the slow follower.
 REPLY = script(
@@ -119,7 +120,7 @@ def sharded_cluster(
 
 def vanishing_comment(client: type[SessionClient] = SessionClient) -> Simulation:
     """Bob reads Alice's comment from f1, and then reloads from f2, which is behind."""
-    sim = cluster(client, fetch_interval=5.0)
+    sim = cluster(client, fetch_interval=RARELY)
     sim.set_invariants((MonotonicReads,))
     sim.at(0.01).ask("alice", "put", ["title", "Holiday"])
     sim.at(0.05).ask("alice", "put", ["photo", "beach.jpg"])

@@ -5,7 +5,10 @@ from itertools import combinations
 
 from lessons.check import linearizable, sequentially_consistent
 from lessons.minimal.consistency_models import SessionClient
-from lessons.replication.consistency_models.study.checks.scenarios import cluster
+from lessons.replication.consistency_models.study.checks.scenarios import (
+    RARELY,
+    cluster,
+)
 from lessons.replication.consistency_models.study.histories import (
     MODELS,
     STORE,
@@ -81,7 +84,7 @@ def run_store(
     """
     lags = {("leader", name): Link(Constant(lag * TICK)) for name, lag in LAGS.items()}
     network = Network(Link(Constant(SHORTEST * TICK / 2)), lags)
-    sim = cluster(client, network=network, fetch_interval=5.0)
+    sim = cluster(client, network=network, fetch_interval=RARELY)
     sim.set_invariants(())
     for op in plan:
         args = op.args if op.name == "put" else (*op.args, sources[op.op])

@@ -45,7 +45,7 @@ class VerificationBoard(Board):
         self.ordering = Ordering("Two writes")
         self.run = ModelRun(server(BOUND, BOUND))
         self.tab = "history"
-        self.sentence = ("The register starts at 0.", "new")
+        self.sentence = (f"The register starts at {self.ordering.values[0]}.", "new")
         self.by_hand = True  # Until the reader hands the work to a program.
 
     def ask_open(self, tab: str) -> None:

@@ -8,7 +8,6 @@ from lessons.minimal.verification import (
     ServerModel,
     State,
     is_linearizable,
-    register,
 )
 from lessons.replication.verification.study import histories
 from lessons.replication.verification.study.histories import describe
@@ -32,6 +31,7 @@ class Ordering:
     def __init__(self, title: str) -> None:
         self.title = title
         self.history = HISTORIES[title]
+        self.checker = Checker()
         self.order: list[Operation] = []
         self.refused: Operation | None = None
 
@@ -43,16 +43,16 @@ class Ordering:
     @property
     def values(self) -> list[Hashable]:
         """The register's value at first, and after each placed operation."""
-        values: list[Hashable] = [0]
+        values: list[Hashable] = [self.checker.initial]
         for op in self.order:
-            value, _ = register(values[-1], op)
+            value, _ = self.checker.specification(values[-1], op)
             values.append(value)
         return values
 
     @property
     def finished(self) -> bool:
         """Whether the order explains the whole history."""
-        return Checker().is_finished(self.remaining)
+        return self.checker.is_finished(self.remaining)
 
     @property
     def is_dead_end(self) -> bool:
@@ -61,11 +61,11 @@ class Ordering:
 
     def objection(self, op: Operation) -> str:
         """Return the reason why an operation cannot come next, or ""."""
-        if op not in Checker().candidates(self.remaining):
+        if op not in self.checker.candidates(self.remaining):
             earlier = min(self.remaining, key=lambda each: each.returned)
             return f"{_name(earlier)} ended before it began, and must be placed first"
-        _, result = register(self.values[-1], op)
-        if not Checker().fits(op, result):
+        _, result = self.checker.specification(self.values[-1], op)
+        if not self.checker.fits(op, result):
             return f"the register holds {self.values[-1]}, so its result would differ"
         return ""
 
