@@ -77,6 +77,8 @@ from lessons.agreement.raft.study.lab import LAB
 from lessons.minimal.raft import RaftServer
 
 def endless(self):
+    *_, session = LAB._widget.api.sessions.values()
+    session.progress(0.5)  # As if the loop were halfway through a replay.
     while True:
         pass
 
@@ -174,7 +176,8 @@ def test_a_lab_recovers_from_a_slow_start_and_an_endless_loop(
     visitor = student.run_lab()
 
     execute = "sessionContext.session.kernel.requestExecute({{code: '{}'}}).done"
-    swap = "RaftServer.start_election, endless = endless, RaftServer.start_election"
+    # Not start_election, because the timers that are already set hold the old method.
+    swap = "RaftServer.become_leader, endless = endless, RaftServer.become_leader"
     visitor.pictured(": leader in term 1")
     student.panel(execute.format(swap))
     visitor.button("Crash leader").click()

@@ -453,7 +453,9 @@ export class Lab {
     // A notebook does not know whether the code that was interrupted is an edit.
     if (this.progress && !this.isStarted && (this.isEdited || this.host.whenBusy))
       return [this.progress, "Use the book’s code", () => this.setEditAside()];
-    if (this.progress) return [this.progress];
+    // A replay may be in an endless loop, and only this notice says how to stop a kernel.
+    const mustInterrupt = isStuck && this.isLive && this.host.whenBusy;
+    if (this.progress && !mustInterrupt) return [this.progress];
     if (isStuck)
       return this.host.whenBusy ?? ["Python is busy.", this.host.interrupt && "Stop it", this.host.interrupt];
     if (this.hasUnseenEdit) return ["Your edit has not run yet.", "Start", () => this.wake()];
