@@ -11,6 +11,8 @@ pytestmark = pytest.mark.extended
     ("definition", "old", "new", "verdict"),
     [
         ("Master", "== heartbeat.attempt", ">= heartbeat.attempt", "violated"),
+        ("run_map", "crc32(key.encode())", "hash(key)", "violated SameWord"),
+        ("run_map", "crc32(key.encode())", "hash(len(key))", "passed"),
         ("Master", "self.forget_output(report.missing)", "pass", "stalled JobFinishes"),
         ("Worker", "(self.duration)", "(2 * self.duration)", "stalled NearOptimal"),
         (

@@ -21,6 +21,7 @@ pytestmark = pytest.mark.extended
         ("two_choices", " < ", " > ", "stalled Busy"),
         ("Gateway", "timeout == ATTEMPT_TIMEOUT", "True", "stalled OnlyFailing"),
         ("Gateway", "HttpResponse(404)", "HttpResponse(200)", "stalled ServesAgain"),
+        ("Gateway", "forward(client,", "forward('all',", "stalled LimitsAreSeparate"),
         ("CircuitBreaker", "int = 3", "int = 5", "passed"),
     ],
 )

@@ -7,7 +7,7 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any
 
-from lessons.check import Counterexample, SimulationCheck, with_mixin
+from lessons.check import Counterexample, SimulationCheck, invariant, with_mixin
 from lessons.check.sweeps.liveness import eventually
 from lessons.dataflow.compute.study.checks.invariants import (
     CORE_INVARIANTS,
@@ -22,7 +22,7 @@ from lessons.dataflow.compute.study.view import (
     end_of,
     map_bars,
 )
-from lessons.minimal.compute import Heartbeat, Master, Pairs, Worker
+from lessons.minimal.compute import Heartbeat, Master, Pairs, Worker, run_map
 from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
 
 BACKUP_AFTER = 1.4  # Seconds. A task normally takes one.
@@ -239,6 +239,37 @@ def JobFinishes(sim: Simulation) -> str | None:
     sim.run(sim.now + 0.1)
     eventually(sim, lambda: not AllJobsFinish(sim), within=120, every=2)
     return str(sim.violation) if sim.violation else AllJobsFinish(sim)
+
+
+@invariant("Every worker sends a word to the same reducer.")
+def SameWordSameReducer(rng: Random) -> str | None:
+    """Map a line as two processes would, which salt the hashes of strings differently.
+
+    The simulated workers share one process, so no run of a job would show this.
+    """
+    line = rng.choice(VERSE)
+    reducers = rng.randint(2, 5)
+    names = run_map.__globals__
+    if "hash" in names:  # The listing has its own function of that name.
+        return None
+
+    def in_process(salt: str) -> set[tuple[str, int]]:
+        def salted(value: object) -> int:
+            if isinstance(value, int | float):
+                return hash(value)
+            return Random(f"{salt} {value!r}").getrandbits(63)
+
+        names["hash"] = salted
+        try:
+            partitions = enumerate(run_map(line, reducers))
+        finally:
+            del names["hash"]
+        return {(word, index) for index, pairs in partitions for word, _ in pairs}
+
+    if moved := in_process("w1") - in_process("w2"):
+        word, index = min(moved)
+        return f"one worker sends “{word}” to r{index}, and another does not"
+    return None
 
 
 SHOWN = (

@@ -21,6 +21,7 @@ from lessons.operations.gateway.study.checks.workload import SHOP, USERS
 from lessons.operations.gateway.study.minimal_scenarios import (
     FAULTY_PAGE,
     SERVERS,
+    Users,
     faulty_shop,
     small_shop,
 )
@@ -197,6 +198,26 @@ def faulty_page(seed: int) -> Simulation:
     return sim
 
 
+def greedy_neighbour(seed: int) -> Simulation:
+    """The users exceed their rate, while Bob sends one request a second."""
+    rng = Random(seed)
+    sim = small_shop(seed, utilization=0, rate=2, burst=2)
+    sim.add("bob", Users, gateways=("g1",))
+    for second in (1, 2):
+        sim.at(second).ask(USERS, "burst", [5])
+        sim.at(second + rng.uniform(0, 0.2)).ask("bob", "request")
+    return sim
+
+
+def LimitsAreSeparate(sim: Simulation) -> str | None:
+    """A client within its own rate is served, however much the others send."""
+    replies = [each.value for each in sim.trace.history() if each.client == "bob"]
+    if any(reply and reply.status == 429 for reply in replies):
+        return "Bob gets status 429 for one request a second, when his limit is two"
+    return None
+
+
+NEIGHBOUR_SWEEP = Sweep(greedy_neighbour, 3.0, LimitsAreSeparate, work=Succeeds("GET"))
 FAULTS_SWEEP = Sweep(
     faulty_shop,
     8.0,

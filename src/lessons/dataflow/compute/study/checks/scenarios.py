@@ -10,7 +10,7 @@ from typing import Any
 from lessons.agreement.locks import LockServer
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Changes, Sweep, variant, with_mixin
+from lessons.check import Changes, Sweep, input_sweep, variant, with_mixin
 from lessons.dataflow.compute import (
     POLICIES,
     ComputeMaster,
@@ -34,6 +34,7 @@ from lessons.dataflow.compute.study.checks.workload import (
 from lessons.dataflow.compute.study.minimal_scenarios import (
     JobFinishes,
     NearOptimalMakespan,
+    SameWordSameReducer,
     lost_workers,
     random_faults,
     random_straggler,
@@ -267,6 +268,7 @@ SWEEPS = {
     ),
     "minimal": Sweep(random_faults, 6.0, JobFinishes, name="minimal", aimed=True),
     "minimal_losses": Sweep(lost_workers, 6.0, JobFinishes),
+    "minimal_inputs": input_sweep(SameWordSameReducer),
     "attempts": Sweep(failing_attempts, 2 * TRIAL + 4.0, work=Changes("left")),
     # Without faults, a job also has to finish in good time.
     "straggler": Sweep(straggler, 9.0, AllJobsFinish),
@@ -275,4 +277,9 @@ SWEEPS = {
     ),
     "mixed_sizes": Sweep(mixed_sizes, 9.5, AllJobsFinish),
 }
-LISTING_SWEEPS = {"minimal": 50, "minimal_losses": 150, "minimal_straggler": 5}
+LISTING_SWEEPS = {
+    "minimal_inputs": 5,
+    "minimal": 50,
+    "minimal_losses": 150,
+    "minimal_straggler": 5,
+}

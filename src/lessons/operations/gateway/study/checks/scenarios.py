@@ -220,8 +220,14 @@ SWEEPS = {
     ),
     "minimal": minimal_sweeps.FAULTS_SWEEP,
     "minimal_errors": minimal_sweeps.ERRORS_SWEEP,
+    "minimal_neighbour": minimal_sweeps.NEIGHBOUR_SWEEP,
     "minimal_inputs": minimal_sweeps.INPUT_SWEEP,
     "broken_server": Sweep(broken_server, 4.0, NoBlackHole, work=Succeeds("GET")),
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal_inputs": 100, "minimal": 60, "minimal_errors": 10}
+LISTING_SWEEPS = {
+    "minimal_inputs": 100,
+    "minimal": 60,
+    "minimal_errors": 10,
+    "minimal_neighbour": 3,
+}
