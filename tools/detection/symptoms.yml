@@ -193,6 +193,8 @@ dataflow/machine_learning:
   naive.StopsOnEmptyShard: [finishes_eventually]
 dataflow/message_queue:
   minimal_naive.CommitsFirst: [AtLeastOnce]
+  minimal_naive.TruncatesToWatermark: [InSyncReplicasAreComplete]
+  minimal_naive.UncleanElection: [InSyncReplicasAreComplete]
   naive.ReadsPastHighWatermark: [CommittedOffsetsAreValid]
 operations/autoscaling:
   naive.SharedCooldown: [ReplicasFollowLoad]

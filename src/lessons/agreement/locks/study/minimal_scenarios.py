@@ -226,10 +226,11 @@ def busy_lock(seed: int, design: type[Node] = Storage) -> Simulation:
         sim.at(0.0).drift_clock(name, rng.choice((0.95, 1.05)))
     crashes = Nemesis(("crash",), every=1.0, duration=0.1)
     pauses = Nemesis(("pause",), every=2.0, duration=1.8)
-    sim.apply(crashes.plan(rng, tuple(sim.kinds), 0.0, BUSY_PERIOD))
-    sim.apply(pauses.plan(rng, ("alice", "bob"), 0.0, BUSY_PERIOD))
-    for _ in range(3):
-        sim.at(rng.uniform(1.0, BUSY_PERIOD)).replay_messages(8)
+    end = min(BUSY_PERIOD, 2.0 + seed / 2)  # The first seeds fail early, if at all.
+    sim.apply(crashes.plan(rng, tuple(sim.kinds), 0.0, end))
+    sim.apply(pauses.plan(rng, ("alice", "bob"), 0.0, end))
+    for _ in range(5):
+        sim.at(rng.uniform(0.5, end)).replay_messages(8)
     return sim
 
 

@@ -30,13 +30,13 @@ from lessons.sim import (
     script,
 )
 
+Names = tuple[str, ...]
 INVARIANTS = (*SAFETY, AcknowledgedWritesSurvive)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 FAULT_DURATION = 3.0  # Seconds. Figure 8 needs time for four elections.
 SCRIPTED_RANGE = (0.15, 0.3)  # The election timeouts for which the scripts were timed.
 PATIENCE = 15.0  # Seconds for which a check waits for progress.
-ROUNDS = 10
-ROUND_DURATION = 0.1  # Seconds.
+ROUND_TIMES = tuple(0.001 + 0.1 * number for number in range(8))  # Seconds.
 COMMANDS = tuple("abcdefghijkl")
 
 
@@ -273,7 +273,8 @@ def with_rivals(seed: int) -> Simulation:
         sim.apply(script(steps))
         return sim
     rng = Random(seed)
-    names = server_names(rng.choice((3, 3, 5)))
+    size, plan_round, restarts = RIVALRIES[seed % len(RIVALRIES)]
+    names = server_names(size)
     sim = Simulation(
         seed,
         network=Link(LogNormal(0.005, rng.choice((0.1, 1.2))), duplicate=0.25),
@@ -282,26 +283,60 @@ def with_rivals(seed: int) -> Simulation:
     )
     sim.add(names, watched(RaftServer))
     sim.add("alice", Writer, servers=names)
-    for number, command in enumerate(COMMANDS[:ROUNDS]):
-        start = 0.001 + number * ROUND_DURATION
-        candidate, rival = rng.sample(names, 2)
+    for number, start in enumerate(ROUND_TIMES):
         sim.at(start).heal()
-        sim.at(start).ask(candidate, "time_out")
-        if rng.random() < 0.3:  # Replies arrive after their term has ended.
-            for name in (candidate, rival, candidate, rival):
-                sim.at(start + rng.uniform(0, 0.03)).ask(name, "time_out")
-        elif rng.random() < 0.7:
-            sim.at(start).isolate(rival)
-        if rng.random() < 0.5:  # Its no-op, or the command, reaches no other log.
-            others = [name for name in names if name != candidate]
-            delay = rng.choice((0.013, 0.023, 0.033))
-            sim.at(start + delay).bridge("alice", [candidate], others)
-        if rng.random() < 0.5:
-            sim.at(start + 0.03).ask("alice", "propose_to", [candidate, command])
-        if rng.random() < 0.4:
+        plan_round(sim, rng, names, number)
+        if rng.random() < restarts:
             for name in names:
                 sim.at(start + 0.09).restart(name)
     return sim
+
+
+def plan_contest(sim: Simulation, rng: Random, names: Names, number: int) -> None:
+    """Let a random server stand for election, perhaps against a rival."""
+    start, command = ROUND_TIMES[number], COMMANDS[number]
+    candidate, rival = rng.sample(names, 2)
+    sim.at(start).ask(candidate, "time_out")
+    if rng.random() < 0.3:  # Replies arrive after their term has ended.
+        for name in (candidate, rival, candidate, rival):
+            sim.at(start + rng.uniform(0, 0.03)).ask(name, "time_out")
+    elif rng.random() < 0.7:
+        sim.at(start).isolate(rival)
+    if rng.random() < 0.5:  # Its no-op, or the command, reaches no other log.
+        others = [name for name in names if name != candidate]
+        delay = rng.choice((0.013, 0.023, 0.033))
+        sim.at(start + delay).bridge("alice", [candidate], others)
+    if rng.random() < 0.5:
+        sim.at(start + 0.03).ask("alice", "propose_to", [candidate, command])
+
+
+def plan_turn(sim: Simulation, rng: Random, names: Names, number: int) -> None:
+    """Elect n1 and n2 in turn, so that each leads again with a different log.
+
+    Most of n1's entries reach only a minority, and n2's only just a majority.
+    """
+    start, leader = ROUND_TIMES[number], names[number % 2]
+    sim.at(start).ask(leader, "time_out")
+    if rng.random() < (0.8 if leader == "n1" else 0.2):
+        minority = [leader, *rng.sample(names[2:], len(names) // 2 - 1)]
+        others = [name for name in names if name not in minority]
+        sim.at(start + rng.choice((0.013, 0.033))).bridge("alice", minority, others)
+        for suffix in range(rng.randint(0, 3)):
+            command = f"{COMMANDS[number]}{suffix}"
+            sim.at(start + 0.035).ask("alice", "propose_to", [leader, command])
+    elif rng.random() < 0.7:
+        sim.at(start + 0.013).isolate(rng.choice(names[2:]))
+
+
+#: The number of servers, the plan of a round, and the chance that all then restart.
+#: A restart exposes state that was not saved, but hides state that was not reset.
+RIVALRIES = (
+    (3, plan_contest, 0.4),
+    (5, plan_turn, 0.0),
+    (3, plan_turn, 0.7),
+    (3, plan_contest, 0.0),
+    (5, plan_contest, 0.4),
+)
 
 
 def applied_lists(sim: Simulation) -> set[tuple[str, ...]]:
@@ -356,7 +391,7 @@ MINIMAL_SWEEP = Sweep(
 )
 RIVALS_SWEEP = Sweep(
     with_rivals,
-    until=ROUNDS * ROUND_DURATION,
+    until=ROUND_TIMES[-1] + 0.1,
     final_checks=AppliedInSameOrder,
     work=Succeeds("Propose"),
 )

@@ -190,6 +190,8 @@ def with_faults(seed: int, design: type[KVServer] = KVServer) -> Simulation:
     sim.at(rng.uniform(0.4, 1.0)).restart("alice")
     sim.at(rng.uniform(0.6, 1.0)).replay_messages(30)
     sim.at(1.05).crash(rng.choice(SERVERS))
+    if seed % 3 == 2:  # Her third session must differ from her second.
+        sim.at(rng.uniform(0.3, 1.0)).restart("alice")
     return sim
 
 

@@ -17,7 +17,16 @@ from lessons.minimal.message_queue import (
     Producer,
     Record,
 )
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    Nemesis,
+    Simulation,
+    State,
+    Uniform,
+    script,
+)
 
 Design = type[Broker] | type[Controller] | type[Consumer]
 STEADY = Link(Constant(0.005))
@@ -179,10 +188,33 @@ def lost_ack(design: Design = Broker) -> Simulation:
     )
 
 
+@invariant("Every in-sync replica has every committed record.", cite="KIP-101")
+class InSyncReplicasAreComplete:
+    """Reports a state in which some election would lose a committed record.
+
+    A random run rarely goes on to hold that very election.
+    """
+
+    committed: tuple[Record, ...] = ()
+
+    def __call__(self, state: State) -> str | None:
+        brokers = state.watching("log")
+        for broker in brokers:
+            if broker.leading and broker.high_watermark > len(self.committed):
+                self.committed = broker.log[: broker.high_watermark]
+        for controller in state.watching("isr"):
+            for broker in brokers:
+                prefix = broker.log[: len(self.committed)]
+                if broker.name in controller.isr and prefix != self.committed:
+                    return f"{broker.name} could be elected without a committed record"
+        return None
+
+
 def random_faults(seed: int, design: Design = Broker) -> Simulation:
     """Two producers write while brokers and the controller suffer random faults."""
     network = Link(Uniform(0.001, 0.02), loss=0.02, duplicate=0.02)
     sim = cluster(seed, design=design, network=network, records=5)
+    sim.set_invariants((*LOG_INVARIANTS, InSyncReplicasAreComplete))
     nemesis = Nemesis(("crash", "pause", "partition"), every=0.3, duration=0.6)
     servers = ("b1", "b2", "b3", CONTROLLER)
     sim.apply(nemesis.plan(sim.world.rng_for("faults"), servers, 0.1, 1.5))

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 from functools import lru_cache
+from itertools import accumulate
 from math import ceil
 from random import Random
 
@@ -122,13 +123,14 @@ def random_broken_link(seed: int) -> Simulation:
 
 
 def mild_fault(seed: int) -> Simulation:
-    """One link fails, or one member has two short pauses. None may be declared dead."""
+    """One link fails, or one member pauses three times. None may be declared dead."""
     if seed % 3 == 0:
         return random_broken_link(seed)
     sim = fixed_group(seed, invariants=ALL_HEALTHY)
     rng = sim.world.rng_for("pause")
     member = rng.choice(names(4))
-    for time in (rng.uniform(0, 3), rng.uniform(9, 12)):
+    # A second suspicion may still be open when the timer of the first expires.
+    for time in accumulate(rng.uniform(*gap) for gap in ((0, 2), (4, 6), (4, 6))):
         sim.at(time).pause(member)
         sim.at(time + rng.uniform(0.1, 2.0)).resume(member)
     return sim

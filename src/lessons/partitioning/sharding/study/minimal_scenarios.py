@@ -351,6 +351,35 @@ def broken_links(seed: int) -> Simulation:
     return sim
 
 
+def interrupted_moves(seed: int) -> Simulation:
+    """Shard B moves back and forth, and its source often misses the cutover.
+
+    Meanwhile Alice uses her old map, and Bob, who has restarted, fetches the new one.
+    """
+    rng = Random(seed)
+    sim = cluster(seed)
+    sim.at(0.001).ask("alice", "write", ["milk"])
+    writing = rng.randint(1, 3)  # Later writes would cover up an outdated record.
+    for number in range(5):
+        start = 0.05 + 0.4 * number
+        source, target = SERVERS[number % 2], SERVERS[1 - number % 2]
+        sim.at(start).ask("operator", "move", [target])
+        if rng.random() < 0.7:
+            sim.at(start).cut("config", source)
+        if rng.random() < 0.5:  # Between two steps of the migration.
+            node = rng.choice((source, source, target, "config"))
+            sim.at(start + 0.01 * rng.randint(4, 9) + 0.005).restart(node)
+        sim.at(start + 0.09).restart("bob")
+        for name in ("alice", "bob"):
+            time = start + rng.uniform(0.1, 0.2)
+            if number < writing:
+                sim.at(time).ask(name, "write", [f"{name} {number}"])
+            else:
+                sim.at(time).ask(name, "read")
+        sim.at(start + 0.25).heal()
+    return sim
+
+
 def racing_moves(seed: int) -> Simulation:
     """Like ``busy_store``, but moves compete, and have a third server to choose."""
     sim = busy_store(seed, operator=RacingOperator)

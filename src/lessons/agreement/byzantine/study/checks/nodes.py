@@ -60,6 +60,15 @@ class Drawn(Correct):
         return self.quorum
 
 
+class Impatient(Drawn):
+    """A correct replica whose timer expires on request, as a fast clock would allow."""
+
+    def ask_time_out(self, view: int) -> None:
+        """Move on to a view, unless we have already reached it."""
+        if view > self.view:
+            self.change_view(view)
+
+
 class ScriptedReplica(Replica):
     """A faulty replica that sends only scripted messages, for slot 0 of view 0."""
 

@@ -18,6 +18,7 @@ from lessons.agreement.byzantine.study.checks.nodes import (
     Correct,
     Drawn,
     Forger,
+    Impatient,
     Payer,
     RandomLiar,
     ScriptedReplica,
@@ -235,6 +236,34 @@ def changing_network(seed: int, design: Design = Replica) -> Simulation:
     return sim
 
 
+def interrupted_views(seed: int) -> Simulation:
+    """In each of four views, all but a few replicas miss one phase and what follows.
+
+    The primaries prefer different payments, and each one misses a replica's report.
+    """
+    rng = Random(seed)
+    sim = cluster(seed=seed, mixin=Impatient)
+    sim.add("alice", Payer)
+    for view, primary in enumerate(names(4)):
+        start = 0.02 + 0.05 * view
+        backups = [name for name in names(4) if name != primary]
+        sim.at(start - 0.002).heal()
+        payment = rng.choice(list(PAYMENTS))
+        sim.at(start).ask("alice", "submit", [payment, [primary]])
+        if view:
+            sim.at(start).cut(rng.choice(backups), primary)
+            for name in names(4):
+                sim.at(start).ask(name, "time_out", [view])
+            sim.at(start + 0.005).heal()
+        if view < 3:  # The Prepares or the Commits are on their way.
+            time = start + rng.choice((0.025, 0.035))
+            lucky = rng.sample(names(4), rng.choice((0, 1, 1)))
+            for sender, receiver in permutations(names(4), 2):
+                if receiver not in lucky:
+                    sim.at(time).cut(sender, receiver)
+    return sim
+
+
 def forgeries(seed: int) -> Simulation:
     """One replica forges votes, and also reports if it becomes the second primary."""
     rng = Random(seed)
@@ -277,5 +306,12 @@ SWEEPS = {
     "lies": Sweep(random_lies, until=120.0, final_checks=Progress),
     "forgeries": Sweep(forgeries, until=120.0, final_checks=Progress),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
+    "views": Sweep(interrupted_views, until=0.22, work=Changes("log")),
 }
-LISTING_SWEEPS = {"forgeries": 25, "minimal": 30, "lies": 40, "partitions": 30}
+LISTING_SWEEPS = {
+    "forgeries": 25,
+    "minimal": 20,
+    "lies": 30,
+    "partitions": 20,
+    "views": 20,
+}

@@ -9,6 +9,8 @@ from lessons.agreement.isolation.study.checks.invariants import (
 from lessons.agreement.isolation.study.checks.workload import (
     CLIENTS,
     INITIAL,
+    BriefCustomer,
+    HesitantCustomer,
     RandomCustomer,
     RandomTeller,
     Teller,
@@ -111,6 +113,15 @@ def random_steps(seed: int, design: Design = Shard) -> Simulation:
     return sim
 
 
+def slow_commits(seed: int) -> Simulation:
+    """Alice's transactions stay prepared for long, while short ones come and go."""
+    sim = Simulation(seed, network=Link(Uniform(0.001, 0.005)))
+    add_servers(sim, Shard)
+    sim.add("alice", HesitantCustomer)
+    sim.add(["bob", "carol"], BriefCustomer)
+    return sim
+
+
 @invariant("Some serial order gives the same reads, and leaves the same final rows.")
 def Serializable(sim: Simulation) -> str | None:
     """Let the last decisions reach the shards, and then search the serial orders."""
@@ -133,5 +144,6 @@ CHECKS = (Serializable, Progress, LoneTransactionCommits)
 SWEEPS = {
     "minimal": Sweep(random_steps, None, CHECKS),
     "minimal_locks": Sweep(random_steps, None, CHECKS, {"design": LockingShard}),
+    "minimal_slow": Sweep(slow_commits, None, CHECKS),
 }
-LISTING_SWEEPS = {"minimal": 150, "minimal_locks": 150}
+LISTING_SWEEPS = {"minimal": 150, "minimal_locks": 100, "minimal_slow": 50}

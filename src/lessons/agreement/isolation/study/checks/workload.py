@@ -1,5 +1,7 @@
 """Clients that record what their transactions read and wrote."""
 
+from typing import Any
+
 from lessons.minimal.isolation import Aborted, Rows, Transaction
 from lessons.node import Client, message
 
@@ -105,9 +107,11 @@ class Teller(Customer):
 class RandomTeller(Teller):
     """Runs two random transactions. Keys 3 and 4 do not exist at first."""
 
+    transactions = 2
+
     async def session(self) -> None:
         """Run the transactions, without retrying one that aborts."""
-        for _ in range(2):
+        for _ in range(self.transactions):
             await self.sleep(self.rng.uniform(0, 0.1))
             try:
                 await self.random_transaction()
@@ -149,3 +153,35 @@ class RandomCustomer(RandomTeller):
             await self.commit()
         except Aborted:
             self.forget_aborted()
+
+
+class BriefCustomer(RandomCustomer):
+    """Runs the smallest transactions that can depend on each other."""
+
+    transactions = 4
+    kinds: tuple[str, ...] = ("audit", "write")
+
+    async def random_transaction(self) -> None:
+        """Audit, write one account, or do so after reading the other."""
+        source, target = self.rng.sample(list(INITIAL), 2)
+        kind = self.rng.choice(self.kinds)
+        if kind == "audit":
+            await self.ask_audit()
+            return
+        if kind == "read and write":
+            await self.read(source, source)
+        await self.write(target, self.rng.randrange(1000))
+        await self.commit()
+
+
+class HesitantCustomer(BriefCustomer):
+    """Pauses between the votes and the request for a commit timestamp."""
+
+    transactions = 2
+    kinds = ("write", "read and write", "read and write")
+
+    async def call(self, to: str, message: Any, timeout: float | None = None) -> Any:
+        """Delay a request to the oracle, unless it begins a transaction."""
+        if to == "oracle" and self.status.startswith("began"):
+            await self.sleep(0.2)
+        return await super().call(to, message, timeout)

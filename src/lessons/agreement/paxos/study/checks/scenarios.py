@@ -29,6 +29,7 @@ ACCEPTORS = ("a1", "a2", "a3")
 PROPOSERS = ("p1", "p2")
 SERVERS = ("s1", "s2", "s3")
 TIMEOUT = Proposer(ACCEPTORS, PROPOSERS).timeout
+BALLOT_TIMES = tuple(0.01 + 0.03 * number for number in range(1, 8))
 INVARIANTS = (ConsensusAgreement, ConsensusValidity)
 
 #: A version of one of the two roles. The other role keeps its correct version.
@@ -178,25 +179,64 @@ def changing_quorums(seed: int) -> Simulation:
         sim.at(0.0).partition(["p1", "a1", "a2"])
         for proposer in PROPOSERS:
             sim.at(0.001).ask(proposer, "propose")
-    for number in range(1, 8):
-        start = 0.01 + 0.03 * number
-        proposer = rng.choice(PROPOSERS)
-        if rng.random() < 0.5:
-            sim.at(start - 0.002).restart(rng.choice((proposer, *acceptors)))
-        sim.at(start).ask(proposer, "propose")
-        for time, size in ((start - 0.001, 2), (start + 0.007, rng.choice((1, 1, 2)))):
-            sim.at(time).heal()
-            for acceptor in rng.sample(acceptors, len(acceptors) - size):
-                sim.at(time).cut(proposer, acceptor)
-        if rng.random() < 0.3:
-            sim.at(start + 0.022).heal()
-            sim.at(start + 0.022).replay_messages(6)
+    if rng.random() < 0.5:
+        plan_random_ballots(sim, rng, acceptors)
+    else:
+        plan_rival_ballots(sim, rng, acceptors)
     sim.at(0.25).heal()
     sim.at(0.25).crash(rng.choice(acceptors))
     for proposer in PROPOSERS:
         sim.at(0.25).restart(proposer)
         sim.at(0.26).ask(proposer, "propose")
     return sim
+
+
+def plan_random_ballots(
+    sim: Simulation, rng: Random, acceptors: tuple[str, ...]
+) -> None:
+    """Draw the proposer and the acceptors of each phase independently."""
+    for start in BALLOT_TIMES:
+        proposer = rng.choice(PROPOSERS)
+        if rng.random() < 0.5:
+            sim.at(start - 0.002).restart(rng.choice((proposer, *acceptors)))
+        voters = rng.sample(acceptors, rng.choice((1, 1, 2)))
+        plan_ballot(sim, start, proposer, rng.sample(acceptors, 2), voters)
+        if rng.random() < 0.3:
+            sim.at(start + 0.022).heal()
+            sim.at(start + 0.022).replay_messages(6)
+
+
+def plan_rival_ballots(
+    sim: Simulation, rng: Random, acceptors: tuple[str, ...]
+) -> None:
+    """The proposers take turns, and each one avoids an acceptor that has just voted.
+
+    Acceptors then often replace a vote, and may restart after every ballot.
+    """
+    restarts = rng.choice((0.0, 0.7))
+    voters = list(acceptors)
+    for number, start in enumerate(BALLOT_TIMES):
+        proposer = PROPOSERS[number % 2]
+        sim.at(start - 0.002).restart(proposer)  # It forgets any decision.
+        for acceptor in acceptors:
+            if rng.random() < restarts:
+                sim.at(start - 0.002).restart(acceptor)
+        avoided = rng.choice(voters)
+        quorum = [acceptor for acceptor in acceptors if acceptor != avoided]
+        size = 1 if rng.random() < 1 - number / 4 else len(quorum)
+        voters = rng.sample(quorum, size)
+        plan_ballot(sim, start, proposer, quorum, voters)
+
+
+def plan_ballot(
+    sim: Simulation, start: float, proposer: str, quorum: list[str], voters: list[str]
+) -> None:
+    """Let a ballot's Prepare reach only ``quorum``, and its Accept only ``voters``."""
+    sim.at(start).ask(proposer, "propose")
+    for time, reached in ((start - 0.001, quorum), (start + 0.007, voters)):
+        sim.at(time).heal()
+        for acceptor in sorted(sim.kinds.keys() - {*PROPOSERS, *reached}):
+            sim.at(time).cut(proposer, acceptor)
 
 
 def log_cluster(design: type[MultiPaxosServer] = MultiPaxosServer) -> Simulation:

@@ -301,16 +301,18 @@ class CommitsAreSafe(CommitTracker):
     def __init__(self, world: World) -> None:
         super().__init__()
         self.world = world
-        self.checked = 0
+        self.checked = (0, 0)
 
     def __call__(self, state: State) -> str | None:
-        """Check the latest committed entry, whenever there is a new one."""
+        """Check the latest committed entry, whenever it is new or may be lost."""
         for node in servers(state):
             self.observe(node)
         index = max(self.entries, default=0)
-        if index == self.checked:
+        # A restart resets a server's commit index, and drops any unsaved entries.
+        progress = (index, sum(self.reached.values()))
+        before, self.checked = self.checked, progress
+        if progress[0] == before[0] and progress[1] >= before[1]:
             return None
-        self.checked = index
         # Watched fields lag behind a server that has replied and is saving a snapshot.
         processes = (self.world.machine(each.name).process for each in servers(state))
         nodes: list[Any] = [process.node for process in processes if process]

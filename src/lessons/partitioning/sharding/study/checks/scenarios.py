@@ -171,13 +171,15 @@ SWEEPS = {
     "minimal_races": Sweep(
         minimal_scenarios.racing_moves, 4.0, MINIMAL_CHECKS, aimed=True
     ),
+    "minimal_returns": Sweep(minimal_scenarios.interrupted_moves, 2.1, MINIMAL_CHECKS),
     "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 10,
-    "minimal_races": 25,
-    "minimal": 25,
-    "minimal_links": 15,
+    "minimal_returns": 20,
+    "minimal_races": 20,
+    "minimal": 20,
+    "minimal_links": 10,
 }
 
 
