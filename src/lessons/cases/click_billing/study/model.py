@@ -169,7 +169,8 @@ def _let_finish(sim: Simulation, books: designs.Ledger, awaited: set[str]) -> No
     """Keep running while a design is still billing, or might bill an awaited click."""
     while sim.now < LATEST:
         billed = dict(books.charges)
-        if billed and max(billed.values()) < sim.now - 3 and awaited <= billed.keys():
+        is_quiet = billed and max(billed.values()) < sim.now - 3
+        if is_quiet and (awaited <= billed.keys() or sim.now > 4 * DAY):
             return
         sim.run(until=sim.now + 1)
 

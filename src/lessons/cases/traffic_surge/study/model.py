@@ -123,7 +123,8 @@ def _run(design: str, surge: Surge, seed: int | str) -> Outcome:
     """Return an outcome whose cost is that of this run alone."""
     rng = Random(seed)
     seconds = range(60 * surge.minutes)
-    attempts = first_attempts(surge, seed)
+    traffic = Surge(surge.ends, surge.factor, minutes=surge.minutes)
+    attempts = first_attempts(traffic, seed)
     arrived = [len(requests) for requests in attempts]
     arrival_of = [request.sent for requests in attempts for request in requests]
     sent = defaultdict(list, {now: list(attempts[now]) for now in seconds})
