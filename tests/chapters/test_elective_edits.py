@@ -51,6 +51,8 @@ EDITS = [
         "violated PointsAreLocated",
     ),
     ("autoscaling", "Autoscaler.max_replicas", "100", "200", "passed"),
+    ("deployment", "STARTUP", "0.4", "4.0", "passed"),
+    ("coordination", "HOLD", "0.2", "2.0", "passed"),
     # Reachability is not guaranteed, and a write may be visible before a refresh.
     ("vector_database", "Hnsw.max_degree", "2 * self.m", "self.m", "passed"),
     (

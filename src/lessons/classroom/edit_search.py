@@ -94,12 +94,9 @@ class Search:
     def run(self) -> None:
         """Try the scripted cases, whose runs are short, and then the sweeps in turn."""
         try:
-            with self._watching():
+            with self._watching():  # Importing the checks runs the listing too.
                 trials = [*self._scripted(), *self._random()]
-        except (
-            Exception,
-            SystemExit,
-        ) as error:  # Importing the checks runs the listing too.
+        except (Exception, SystemExit) as error:
             self.problems.append(_exception(error_finding(error, None)))
             return
         if name := self._renamed():

@@ -88,6 +88,7 @@ class User(Client):
         *("wrote", "given", "waits", "settings", "leads"),
         *("watching", "session_id", "values", "queue"),
     )
+    servers: ClassVar[tuple[str, ...]] = ("n2", "n3", "n1")
 
     def __init__(self, design: Design = Session) -> None:
         self.design = design if isinstance(design, type) else Session
@@ -100,7 +101,7 @@ class User(Client):
     def reset(self) -> None:
         """Prepare a new session."""
         kind: Any = with_mixin(self.design, Recorded)
-        self.current: Recorded = kind(self, "n1", ("n2", "n3", "n1"))
+        self.current: Recorded = kind(self, "n1", self.servers)
         self.settings: str | None = None
         self.epoch = 0
 
@@ -148,7 +149,9 @@ class User(Client):
 
 
 class ScriptedUser(User):
-    """Has two further requests for scripts."""
+    """Has two further requests for scripts, whose runs have no n3."""
+
+    servers = ("n2", "n1")
 
     async def ask_open(self) -> None:
         """Open a new session."""

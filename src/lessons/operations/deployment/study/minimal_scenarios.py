@@ -17,6 +17,9 @@ from lessons.operations.deployment.study.checks.invariants import (
 )
 from lessons.sim import Constant, Link, Nemesis, Simulation, script
 
+#: Seconds by which the first instances are ready, so that requests can begin.
+BOOT = round(minimal.STARTUP + 2 * minimal.PERIOD + 0.4, 3)
+
 
 class WatchedHost(minimal.Host):
     """A host that exposes the same fields to the invariants as a full slot."""
@@ -79,7 +82,7 @@ class Operator(Client):
 
 
 class User(Client):
-    """Bob, who starts sending requests after one second, and counts the failures."""
+    """Bob, who starts sending requests once the fleet is up, and counts failures."""
 
     watched = ("lost",)
     lost = 0
@@ -89,7 +92,7 @@ class User(Client):
 
     async def session(self) -> None:
         """Send requests at a fixed rate."""
-        await self.sleep(1.0)
+        await self.sleep(BOOT)
         self.every(self.request_interval, self.visit)
 
     async def visit(self) -> None:
@@ -135,18 +138,19 @@ def with_controller_faults(seed: int) -> Simulation:
     rng = sim.world.rng_for("trial")
     first = rng.choice(("v2", "broken"))
     second = rng.choice(("v1", "v2", "v3"))
-    when = round(rng.uniform(1.1, 2.8), 3)
-    sim.apply(script(f"1 alice deploy {first}; {when} alice deploy {second}"))
+    when = round(BOOT * rng.uniform(1.1, 2.8), 3)
+    sim.apply(script(f"{BOOT} alice deploy {first}; {when} alice deploy {second}"))
     nemesis = Nemesis(("crash", "pause"), every=0.4, duration=0.3)
-    sim.apply(nemesis.plan(rng, ("controller",), 1.0, 3.0))
+    sim.apply(nemesis.plan(rng, ("controller",), BOOT, 3 * BOOT))
     return sim
 
 
 def converges(sim: Simulation) -> str | None:
     """The fleet comes to match Alice's last request."""
     desired = node_of(sim.world, "alice").desired
-    while sim.now < 10 and differs_from_desired(sim, desired.version, desired.replicas):
+    goal = desired.version, desired.replicas
+    while sim.now < 10 * BOOT and differs_from_desired(sim, *goal):
         sim.run(sim.now + 0.3)
         if sim.violation:  # Time has stopped.
             return str(sim.violation)
-    return differs_from_desired(sim, desired.version, desired.replicas)
+    return differs_from_desired(sim, *goal)

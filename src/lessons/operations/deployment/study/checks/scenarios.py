@@ -217,7 +217,7 @@ SWEEPS = {
     "rollouts": Sweep(trial, TRIAL + 0.5, settles, name="rollouts", aimed=True),
     "minimal": Sweep(
         minimal_scenarios.with_controller_faults,
-        3.5,
+        3.5 * minimal_scenarios.BOOT,
         minimal_scenarios.converges,
         name="minimal",
         aimed=True,

@@ -17,14 +17,18 @@ from lessons.lab import (
     card,
 )
 from lessons.minimal.deployment import Controller, Poll, Report, Start, Stop
-from lessons.operations.deployment.study.minimal_scenarios import WatchedHost, fleet
+from lessons.operations.deployment.study.minimal_scenarios import (
+    BOOT,
+    WatchedHost,
+    fleet,
+)
 from lessons.viz.draw import Server, Sketch, Space
 from lessons.viz.draw.geometry import Rect
 
 Name = Literal["n1", "n2", "n3", "n4"]
 HOSTS = ("n1", "n2", "n3", "n4")
 TONES = {"v1": "c0", "v2": "c3", "broken": "failed", "free": "muted"}
-BOOT, STEP = 1.05, 0.15  # Seconds.
+HANDOVER, STEP = BOOT + 0.05, 0.15  # Seconds.
 HISTORY = 24  # Steps in the timeline.
 
 
@@ -32,7 +36,7 @@ class GuidedController(Controller):
     """Brings the service up, and from then on acts only on request."""
 
     def reconcile(self, observed: dict[str, Report]) -> None:
-        if self.now < BOOT:
+        if self.now < HANDOVER:
             super().reconcile(observed)
 
     async def ask_pass(self) -> None:
@@ -54,7 +58,7 @@ class FleetBoard(SteppedBoard):
         super().__init__(
             fleet(seed, design=host, request_interval=0.02, controller=GuidedController)
         )
-        self.advance(BOOT)
+        self.advance(HANDOVER)
         self.timeline = deque([self.runs], maxlen=HISTORY)
 
     @property
