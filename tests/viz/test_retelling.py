@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from lessons.node import Node
+from lessons.sim import Simulation
 from lessons.trace import Delivered
 from lessons.viz import play
 from tests.edits import report_on
@@ -22,3 +24,22 @@ def test_a_violation_without_a_fault_is_reached_step_by_step() -> None:
 
     trace.edited = False  # The book's own runs keep to their faults and results.
     assert len(play(trace, marks="auto").scene.marks) == 2
+
+
+def test_the_faults_of_a_sweep_are_told_in_sentences() -> None:
+    sim = Simulation(0)
+    sim.add("n1", Node)
+    sim.at(1).replay_messages(8)
+    sim.at(2).set_link(loss=0.2)
+    sim.at(3).set_link()
+    sim.at(4).limit_disk("n1", 64)
+    sim.at(5).limit_disk("n1", None)
+    sim.at(6).crash("n1")
+    marks = play(sim.run(until=7), marks="auto").scene.marks
+    assert [mark.text for mark in marks[1:6]] == [
+        "At 1.000 s: the network repeats up to 8 of its earlier messages.",
+        "At 2.000 s: the network now has loss 0.2.",
+        "At 3.000 s: the network has its usual loss and latency again.",
+        "At 4.000 s: n1 has a disk that holds only 64 bytes.",
+        "At 5.000 s: n1 has its usual disk space again.",
+    ]

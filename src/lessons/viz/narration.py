@@ -40,6 +40,8 @@ FAULT_WORDS = {
     "drift_clock": "has a clock that runs at {rate:g} times the true rate",
     "slow_disk": "has a disk that takes {factor:g} times the normal time",
     "corrupt_disk": "has a damaged byte at offset {offset} of {file}",
+    "limit_disk": "has a disk that holds only {capacity} bytes",
+    "replay_messages": "the network repeats up to {count} of its earlier messages",
 }
 
 
@@ -98,6 +100,18 @@ class Narrator:
                 return f"calls {self._call(event)}"
             case Returned():
                 return self._answer(event)
+            case Faulted():
+                return self._fault(event)
+        return ""
+
+    def _fault(self, event: Faulted) -> str:
+        match event:
+            case Faulted(name="limit_disk", args={"capacity": None}):
+                return "has its usual disk space again"
+            case Faulted(name="set_link") if event.args:
+                return f"the network now has {_settings(event.args)}"
+            case Faulted(name="set_link"):
+                return "the network has its usual loss and latency again"
             case Faulted() if event.name in FAULT_WORDS:
                 return FAULT_WORDS[event.name].format_map(event.args)
             case Faulted(name="partition", args={"groups": groups}):
@@ -107,9 +121,7 @@ class Narrator:
             case Faulted(name="bridge", args={"left": left, "right": right}):
                 sides = f"{_group(left)} | {_group(right)}"
                 return f"can reach both sides of a new partition, {sides}"
-            case Faulted():
-                return fault_in_words(event.name, event.args)
-        return ""
+        return fault_in_words(event.name, event.args)
 
     def _message(self, event: Any) -> str:
         """Return a message's label, or else its type and values."""
@@ -185,8 +197,11 @@ def fault_in_words(name: str, args: Mapping[str, Any]) -> str:
     if name in words:
         return words[name]()
     subject = given.pop("node", "")
-    rest = ", ".join(f"{argument} {render(value)}" for argument, value in given.items())
-    return " ".join(filter(None, [name.replace("_", " "), subject, rest]))
+    return " ".join(filter(None, [name.replace("_", " "), subject, _settings(given)]))
+
+
+def _settings(args: Mapping[str, Any]) -> str:
+    return ", ".join(f"{name} {render(value)}" for name, value in args.items())
 
 
 def _request(args: Mapping[str, Any]) -> str:
