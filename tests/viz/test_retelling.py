@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from lessons.node import Node
-from lessons.sim import Simulation
+from lessons.sim import DiskModel, Simulation, State
 from lessons.trace import Delivered
 from lessons.viz import play
 from tests.edits import report_on
@@ -43,3 +43,27 @@ def test_the_faults_of_a_sweep_are_told_in_sentences() -> None:
         "At 4.000 s: n1 has a disk that holds only 64 bytes.",
         "At 5.000 s: n1 has its usual disk space again.",
     ]
+
+
+class Usurper(Node):
+    watched = ("leads",)
+    leads = False
+
+    def start(self) -> None:
+        self.after(1, self.take_over)
+
+    def take_over(self) -> None:
+        self.disk.put("leads", True)
+        self.disk.sync()
+        self.leads = True
+
+
+def test_a_cause_is_told_although_another_node_acts_during_its_sync() -> None:
+    def one_leader(state: State) -> bool:
+        return not (state["n1"].leads and state["n2"].leads)
+
+    sim = Simulation(0, disk=DiskModel(sync=0.01), invariants=[one_leader])
+    sim.add(["n1", "n2"], Usurper)
+    trace = sim.run(until=2)
+    trace.edited = True
+    assert sum("take over" in mark.text for mark in play(trace).scene.marks) == 2

@@ -29,6 +29,7 @@ if TYPE_CHECKING:
 
 MAX_STEPS = 7  # The number of captions that lead up to the outcome.
 MIN_CAUSES = 3  # The changes of state to caption, however many faults there are.
+MAX_CAUSES = 8  # The changes of state to caption in a run without faults or results.
 PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
 YOUR_EDIT = "Your edit"
 NOT_TO_BLAME = "If this example shows a wrong design, it fails without your edit too."
@@ -48,7 +49,7 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
     ]
     places = {event.index: event for event in told[-MAX_STEPS:]}
     if trace.edited and trace.violation:
-        places |= _causes(trace)[-max(MIN_CAUSES, MAX_STEPS - len(told)) :]
+        places |= _causes(trace)[-max(MIN_CAUSES, MAX_CAUSES - len(told)) :]
     narrator = Narrator(trace.events, style, {})
     marks = [Mark(0, "The run starts.")]
     for index, event in sorted(places.items()):
@@ -56,23 +57,24 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
         words = words.replace("timer: ", "handles a timer: ")
         actor = event.node.title() if event.node in PEOPLE else event.node
         sentence = f"{actor} {words}".strip().removesuffix(".")
-        marks.append(Mark(index, f"At {event.time:.3f} s: {sentence}."))
+        marks.append(Mark(index, f"At {trace[index].time:.3f} s: {sentence}."))
     return marks
 
 
 def _causes(trace: Trace) -> list[tuple[int, TraceEvent]]:
     """Return the index of each change of state, and the message or timer behind it."""
-    causes = []
+    causes: list[tuple[int, TraceEvent]] = []
     is_last = False  # Whether nothing has happened since the latest cause.
-    latest: TraceEvent | None = None
+    latest: dict[str, TraceEvent] = {}  # By node, because others act during a sync.
     for event in trace.events:
         if isinstance(event, Delivered | Fired | Faulted | Started):
-            latest = event if isinstance(event, Delivered | Fired) else None
+            latest[event.node] = event
             is_last = False
-        elif isinstance(event, Changed) and latest and latest.node == event.node:
-            causes.append((event.index, latest))
-            latest = None
-            is_last = True
+        elif isinstance(event, Changed):
+            cause = latest.pop(event.node, None)
+            if isinstance(cause, Delivered | Fired):
+                causes.append((event.index, cause))
+                is_last = True
     if is_last:  # Its change is the violation, which has a caption of its own.
         _, cause = causes.pop()
         causes.append((cause.index, cause))
