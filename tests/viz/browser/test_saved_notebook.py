@@ -51,6 +51,8 @@ def test_with_make_lab_everything_survives_and_only_the_work_differs(
     with jupyterlab(tmp_path, LAB_OPTIONS) as address:
         student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
         pictures = student.outputs("img").count()
+        answer = student.cell("<summary>Answer").locator("summary")
+        expect(answer).to_have_css("list-style-type", "disclosure-closed")
         work_and_come_back(student)
         save_screenshot(page, "reopened-notebook.png")
         assert student.missing_outputs() == []
