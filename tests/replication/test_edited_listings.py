@@ -141,3 +141,15 @@ def test_scripts_that_need_other_timings_scale_the_edited_ones():
 def test_the_order_is_built_from_the_checkers_initial_value():
     with edited("verification", "Checker", "Hashable = 0", "Hashable = 7"):
         assert study("verification", "lab.model").Ordering("Two writes").values == [7]
+
+
+@pytest.mark.extended
+def test_equal_values_are_not_given_as_evidence_of_divergence():
+    edit = ("merged != self.state", "merged.value != self.state.value")
+    assert "not merged" in report_on("crdts", "Replica.on_gossip", *edit).text()
+
+
+@pytest.mark.extended
+def test_the_read_that_is_not_linearizable_is_named():
+    edit = (".version > self.current().version", ".counter >= self.current().counter")
+    assert "read() by" in report_on("quorums", "Replica.on_store", *edit).text()

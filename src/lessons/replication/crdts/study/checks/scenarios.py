@@ -344,7 +344,10 @@ def EventualConvergence(sim: Simulation) -> str | None:
     """After the faults end, all replicas see every update and reach the same value."""
     if converged(sim):
         return None
-    return f"the replicas have {[node.value for node in replicas(sim.state)]}"
+    values = [node.value for node in replicas(sim.state)]
+    if all(value == values[0] for value in values):
+        return "the values are equal, but a replica has not merged every update"
+    return f"the replicas have {render(values)}"
 
 
 #: The sweeps that ``lessons sweep replication/crdts`` runs.

@@ -148,7 +148,7 @@ def Linearizable(sim: Simulation) -> Iterator[str]:
     """The history is linearizable with respect to a single register."""
     verdict = linearizable(sim.trace.history(), models.Register())
     if not verdict:
-        yield verdict.sentence
+        yield " ".join([verdict.sentence, *verdict.notes[1:]])
 
 
 def ReplicasConverge(sim: Simulation) -> Iterator[str]:
