@@ -177,3 +177,12 @@ def test_a_run_without_faults_or_results_is_told_by_its_requests() -> None:
     player = report_on("clocks", "Branch", "if sender in ", "if ").failing_run
     assert player
     assert any("pay" in mark.text for mark in player.scene.marks)
+
+
+@pytest.mark.extended
+def test_a_long_failing_run_gives_way_to_a_short_one() -> None:
+    kept = "getattr(self, 'votes', set())"  # The first failure has over 2,000 events.
+    report = report_on("raft", "RaftServer.start_election", "set()", kept)
+    assert report.name == "ElectionSafety"
+    assert report.failing_run
+    assert max(map(len, report.failing_run.scene.traces)) < 500

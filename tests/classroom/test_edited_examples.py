@@ -57,12 +57,13 @@ def test_a_player_drops_its_story_and_opens_at_the_violation() -> None:
     marks = [Mark("no such event", "It survives."), Mark(1, "It survives.")]
     with edited(*ANY_LOG):
         after = election()
-        player = compare(before, after, marks=marks, **STORY)
+        player = compare(before, after, marks=marks, opening=True, **STORY)
         assert (
             "survives."
             not in Diagram(after, caption="It survives.", marks=marks).html()
         )
         assert play(before, **STORY).scene.title == "Saved"
+        assert "fails without it too" in play(after, opening=True).scene.title
     assert after.violation
     assert player.document["title"] == "Your edit"
     assert player.document["opensAt"] == [1, after.violation.index]
@@ -172,8 +173,9 @@ def test_the_cause_of_an_error_is_named(
 
 
 def test_a_name_that_the_edit_has_removed_is_no_slip(cells: Cells) -> None:
-    why(cells, listing("Transfer..transfers", "def transfers", "def mine", RING))
-    assert "uses the name `transfers`" in why(cells, "transfers")
+    name = "parse_operand"  # No module imports it, so the edit is always accepted.
+    assert not why(cells, listing(name, name, "mine", "storage/sql_engine"))
+    assert f"uses the name `{name}`" in why(cells, name)
 
 
 @pytest.mark.parametrize("step", [1, -1])

@@ -12,6 +12,7 @@ from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, replace
 from functools import wraps
 from io import StringIO
+from math import ceil
 from types import FrameType
 from typing import Any, Literal
 
@@ -28,10 +29,13 @@ from lessons.trace import Trace
 from lessons.trace.edits import EDITED
 
 Outcome = Literal["violated", "raised", "stalled", "untested", "passed", "unedited"]
+Trial = tuple[str, str, Case | Counterexample]  # After its sweep and its origin.
 
 EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of messages.
 MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
-SHRINKING_RUNS = 60
+SHORT_RUN = 500  # Events.
+FURTHER_RUNS = 20  # In which to look for a short run with the same violation.
+SHRINKING_RUNS = 60  # Of a short run. A longer one gets proportionally fewer.
 MAX_INPUT = 200  # Characters of a failing input that are worth showing.
 NOT_REPEATABLE = (
     "The same seed then gave another result, so your edit depends on something outside "
@@ -58,6 +62,7 @@ class Problem:
         trace: The run, if it is worth watching.
         sweep: The name of the sweep, or "" for a scripted case.
         origin: The case or the seed, in words.
+        case: The case to shrink, if there is one.
     """
 
     outcome: Outcome
@@ -67,6 +72,12 @@ class Problem:
     trace: Trace | None = None
     sweep: str = ""
     origin: str = ""
+    case: Case | None = None
+
+    @property
+    def events(self) -> int:
+        """The length of the run, or 0 if there is none."""
+        return len(self.trace or ())
 
 
 class Search:
@@ -108,16 +119,18 @@ class Search:
             if setbacks[sweep or origin] >= MAX_SETBACKS * self.effort:
                 continue
             self.tell(f"Run {number} of {len(trials)}")
-            problem = self._try(trial)
+            problem = self._try(sweep, origin, trial)
             if problem is None:
                 self.passed += 1
                 continue
-            self.problems.append(replace(problem, sweep=sweep, origin=origin))
+            if problem.outcome == "violated":
+                problem = self._shortened(problem, trials[number:][:FURTHER_RUNS])
+            self.problems.append(problem)
             setbacks[sweep or origin] += 1
             if problem.outcome == "violated" or problem.name == "EndlessRun":
                 return
 
-    def _scripted(self) -> Iterator[tuple[str, str, Any]]:
+    def _scripted(self) -> Iterator[Trial]:
         listing = listing_module(self.chapter)
         cases = declaration(self.chapter, "checks.counterexamples", "COUNTEREXAMPLES")
         for each in cases or ():
@@ -130,7 +143,7 @@ class Search:
             else:
                 yield "", origin, each
 
-    def _random(self) -> Iterator[tuple[str, str, Any]]:
+    def _random(self) -> Iterator[Trial]:
         sweeps = declaration(self.chapter, "checks.scenarios", "SWEEPS")
         budgets = declaration(self.chapter, "checks.scenarios", "LISTING_SWEEPS") or {}
         for seed in range(self.effort * max(budgets.values(), default=0)):
@@ -139,14 +152,18 @@ class Search:
                     origin = f"seed {seed} of the sweep `{name}`"
                     yield name, origin, Case(sweeps[name], seed)
 
-    def _try(self, trial: Case | Counterexample) -> Problem | None:
+    def _try(
+        self, sweep: str, origin: str, trial: Case | Counterexample
+    ) -> Problem | None:
         try:
             with self._watching():
                 if isinstance(trial, Case):
-                    return self._simulate(trial)
-                return self._check(trial)
+                    problem = self._simulate(trial)
+                else:
+                    problem = self._check(trial)
         except (Exception, SystemExit) as error:
-            return _exception(error_finding(error, None))
+            problem = _exception(error_finding(error, None))
+        return problem and replace(problem, sweep=sweep, origin=origin)
 
     def _simulate(self, case: Case) -> Problem | None:
         case = replace(case, sweep=_limited(case.sweep))
@@ -165,16 +182,31 @@ class Search:
             return _unfinished(case, finding)
         if not result.trace.nodes:
             return _violation(finding.name, finding.reason, None)
+        return replace(
+            _violation(finding.name, finding.reason, result.trace), case=case
+        )
+
+    def _shortened(self, best: Problem, further: list[Trial]) -> Problem:
+        """Shrink a violation. If its run is long, first look for a shorter one."""
         self.tell("Found a violation, and shortening its run")
+        for trial in further:
+            if best.events <= SHORT_RUN:
+                break
+            other = self._try(*trial)
+            if other and other.case and other.name == best.name:
+                best = min(best, other, key=lambda each: each.events)
+        if best.case is None:
+            return best
+        runs = ceil(SHRINKING_RUNS * SHORT_RUN / max(best.events, SHORT_RUN))
         try:
-            small = shrink(
-                case, messages=False, max_runs=SHRINKING_RUNS, progress=False
-            )
+            with self._watching():
+                small = shrink(best.case, messages=False, max_runs=runs, progress=False)
         except NotReproduced:
-            reason = f"{finding.reason.removesuffix('.')}. {NOT_REPEATABLE}"
-            return _violation(finding.name, reason, result.trace)
-        finding = small.failure.finding
-        return _violation(finding.name, finding.reason, small.result.trace)
+            return replace(best, sentence=f"{best.sentence} {NOT_REPEATABLE}")
+        except (Exception, SystemExit):  # The edit may fail otherwise in another run.
+            return best
+        found = _violation(best.name, small.failure.finding.reason, small.result.trace)
+        return replace(found, sweep=best.sweep, origin=best.origin)
 
     def _check(self, case: Counterexample) -> Problem | None:
         failure = replace(case, naive=case.correct).failure()

@@ -95,10 +95,9 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
 
 def play_until_error(trace: Trace, **view: Any) -> Player:
     """Play an unfinished run, without claiming that its invariants have held."""
-    scene = play(trace, id="stopped", opening=True, **view).scene
-    return Player(
-        replace(scene, caption="The run up to the point at which it stopped.")
-    )
+    scene = play(trace, id="stopped", **view).scene
+    caption = "The run up to the point at which it stopped."
+    return Player(replace(scene, caption=caption, opening=True))
 
 
 def handle_errors(shell: Any, in_browser: bool) -> None:

@@ -191,7 +191,7 @@ def play(
         layout: The panels in display order: names from ``PANELS``, or scenes. By
             default, all named panels.
         pair: The indexes of two runs to play side by side.
-        opening: Whether to open on the last mark, the outcome, instead of the first.
+        opening: Whether this shows a wrong design, and so opens on its last mark.
 
     Raises:
         ValueError: An argument is invalid; see :class:`PlayerData`.

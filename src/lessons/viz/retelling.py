@@ -120,11 +120,12 @@ def _narrated(data: PlayerData) -> PlayerData:
             violation = (run, broken.index)
         where = f"In the run “{label}”" if len(data.runs) > 1 else "In this run"
         verdicts.append(f"{where}, {verdict_of(trace).removesuffix('.')}.")
-    if violation:
+    title = YOUR_EDIT
+    if violation and data.opening and len(data.runs) == 1:
+        title += ", in a design that fails without it too"
+    elif violation:
         verdicts.append(NOT_TO_BLAME)
     if data.scenes:
         verdicts.append("The picture's wording was written for the book's code.")
     caption = " ".join(verdicts)
-    return replace(
-        data, title=YOUR_EDIT, caption=caption, marks=marks, opens_at=violation
-    )
+    return replace(data, title=title, caption=caption, marks=marks, opens_at=violation)
