@@ -219,9 +219,10 @@ def bench() -> None:
 
 @task
 def sweep() -> None:
-    """Simulate every chapter's scenarios under many seeds (SEEDS=1000)"""
+    """Simulate the chapters' scenarios under many seeds (SEEDS=1000, ONLY=raft)"""
     environment.ensure("reader")
-    run("lessons", "sweep", "--all", "--seeds", option("SEEDS", "1000"))
+    for chosen in option("ONLY", "--all").split():
+        run("lessons", "sweep", chosen, "--seeds", option("SEEDS", "1000"))
 
 
 @task

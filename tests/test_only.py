@@ -31,7 +31,8 @@ def test_the_book_wide_tests_are_collected() -> None:
 
 
 @pytest.mark.parametrize(
-    "task", ["test-extended", "notebooks", "slides", "mutation", "detection", "smoke"]
+    "task",
+    ["test-extended", "notebooks", "slides", "sweep", "mutation", "detection", "smoke"],
 )
 def test_every_task_accepts_the_same_names(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path, task: str
@@ -43,7 +44,9 @@ def test_every_task_accepts_the_same_names(
     monkeypatch.setattr(make.environment, "ensure", lambda level: None)
     monkeypatch.setattr(make, "run", lambda *words: commands.append(" ".join(words)))
     for name in ("raft", "agreement/raft", "notebooks/agreement/raft.ipynb"):
+        commands.clear()
         make.main([task, f"ONLY={name} crdts"])
-        assert "agreement/raft" in commands[-1] and "replication/crdts" in commands[-1]
+        run = " ".join(commands)
+        assert "agreement/raft" in run and "replication/crdts" in run
     with pytest.raises(SystemExit, match="Try ONLY=paxos"):
         make.main([task, "ONLY=paxoss"])
