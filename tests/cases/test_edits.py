@@ -138,6 +138,7 @@ EDITS = {
     ],
     ("revoked_access", "Follower reads"): [
         ("FollowerReads", "return await", ASKS_BOTH, "60 ask leader"),
+        ("FollowerReads", "return await", "return False and await", "30 locked out"),
     ],
     ("noisy_tenant", "Hashing"): [
         ("MAX_WAIT", "0.2", "100", "39 of 39 hurt"),

@@ -28,7 +28,7 @@ from lessons.classroom.editing import versions
 from lessons.classroom.sections import selected_text
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
-from tests.edits import edited, sources, suggestions
+from tests.edits import edited, report_on, sources, suggestions
 from tests.effort import long_only
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of, tags_of
@@ -131,3 +131,20 @@ def test_a_visible_cell_uses_no_name_from_hidden_code(page: str) -> None:
         else:
             assert names.reads & (hidden - visible) <= {"check"}, source_of(cell)
             visible |= names.binds
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("chapter", "handler"),
+    [("quorums", "Replica.on_store"), ("sharding", "ConfigManager.on_get_map")],
+)
+def test_a_store_that_never_replies_only_stalls(chapter: str, handler: str) -> None:
+    report = report_on(chapter, handler, "self.reply(", "(")
+    assert report.outcome == "stalled", report
+
+
+@pytest.mark.extended
+def test_a_handler_that_its_observer_cannot_await_is_not_blamed() -> None:
+    report = report_on("sketches", "Aggregator.on_report", "def ", "async def ")
+    assert report.outcome == "untested", report
+    assert "super().on_report(" in report.text() and "plain `def`" in report.text()

@@ -13,6 +13,14 @@ pytestmark = pytest.mark.extended
 FIRST_RANDOM_SEED = 5
 #: For each chapter and sweep: a definition, its old and new text, and the failure.
 BUGS = {
+    ("system_models", "relays"): [
+        (
+            "FifoBroadcast.deliver",
+            "in self.held_back:",
+            "in self.held_back and sequence < update.sequence + 2:",
+            "BroadcastAgreement",
+        ),
+    ],
     ("raft", "minimal_rivals"): [
         (
             "RaftServer.become_leader",

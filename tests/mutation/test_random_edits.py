@@ -6,6 +6,7 @@ from dataclasses import replace
 import pytest
 
 from lessons.chapters import case_studies, chapters
+from lessons.lab import find
 from tests.effort import LONG
 from tools.mutation import edits
 
@@ -31,3 +32,8 @@ def test_the_generator_notices_errors_and_idle_edits(
     monkeypatch.setattr("lessons.page.cells.explain", lambda error: None)
     found = [each.partition(":")[0] for each in edits.effects([edit, idle, raising])]
     assert found == ["changes the page", edits.UNCHANGED, edits.UNEXPLAINED]
+
+
+def test_the_generator_plays_every_challenge() -> None:
+    played = {reply.get("challenge") for reply in edits._solutions(CACHE)}
+    assert played >= set(range(len(find(CACHE).challenges) + 1))

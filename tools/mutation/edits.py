@@ -193,7 +193,7 @@ def _kind(explanation: str) -> str:
 def _solutions(chapter: str) -> Iterator[dict[str, Any]]:
     """Play each challenge's solution through the lab's API, and yield the replies."""
     yield handle_request({"open": chapter})
-    for number in range(len(find(chapter).challenges)):
+    for number in range(len(find(chapter).challenges) + 1):  # 0 is free play.
         commands = [{"do": "challenge", "number": number}, {"do": "show"}]
         display: dict[str, Any] = {}
         for _ in range(TICKS):

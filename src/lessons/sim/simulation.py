@@ -5,11 +5,14 @@ from __future__ import annotations
 import sys
 from collections.abc import Callable, Coroutine, Iterable, Mapping
 from contextlib import suppress
+from functools import lru_cache
 from inspect import signature
 from math import inf
 from typing import Any, TypeVar
 
 from lessons.node import Client, Node, ProtocolUsageError, deep_copy
+from lessons.node.awaits import check_awaits
+from lessons.node.errors import ForgottenAwait
 from lessons.node.validation import LARGEST, in_range
 from lessons.sim.actions import Action, Planner
 from lessons.sim.active_faults import active_faults
@@ -25,7 +28,7 @@ from lessons.sim.operation import TIMEOUT, complete
 from lessons.sim.state import State
 from lessons.sim.world import World
 from lessons.trace import Trace, Violated
-from lessons.trace.edits import may_run_edit
+from lessons.trace.edits import edited_modules, may_run_edit
 
 T = TypeVar("T")
 
@@ -146,6 +149,9 @@ class Simulation:
             taken.add(name)
 
     def _add(self, name: str, kind: type[Node], factory: Callable[[], Node]) -> None:
+        for listing in edited_modules():
+            for base in kind.__mro__:
+                _check_observer(base, listing)
         world = self._world
         machine = Machine(world, name, kind, factory)
         world.machines[name] = machine
@@ -434,6 +440,21 @@ def _follow_up(action: Action, effect: Effect, faults: Faults, world: World) -> 
     """Record an action and its effect, and then let the nodes react."""
     world.put("fault", action.name, dict(action.args), effect)
     faults.follow_up()
+
+
+@lru_cache(maxsize=128)
+def _check_observer(kind: type, listing: str) -> None:
+    """Refuse a subclass of ours that would skip a method which an edit made async."""
+    modules = [base.__module__ for base in kind.__mro__]
+    if ".study." not in kind.__module__ or listing not in modules:
+        return
+    try:
+        check_awaits(kind)
+    except ForgottenAwait as error:
+        raise TypeError(
+            f"the book's code calls `{str(error.text).strip()}` without `await`, so "
+            "keep that method a plain `def`"
+        ) from None
 
 
 def _check_parameters(kind: type[Node], parameters: dict[str, Any]) -> None:

@@ -12,7 +12,8 @@ pytestmark = pytest.mark.extended
     [
         ("Master", "== heartbeat.attempt", ">= heartbeat.attempt", "violated"),
         ("run_map", "crc32(key.encode())", "hash(key)", "violated SameWord"),
-        ("run_map", "crc32(key.encode())", "hash(len(key))", "passed"),
+        ("run_map", "crc32(key.encode())", "hash((len(key), 1))", "passed"),
+        ("run_map", "crc32(key.encode())", "hash((key, 1))", "violated SameWord"),
         ("Master", "self.forget_output(report.missing)", "pass", "stalled JobFinishes"),
         ("Worker", "(self.duration)", "(2 * self.duration)", "stalled NearOptimal"),
         (

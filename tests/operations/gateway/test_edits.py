@@ -15,6 +15,7 @@ pytestmark = pytest.mark.extended
         ("find_service", 'path.rpartition("/")[0]', "path[:-1]", "violated Longest"),
         ("TokenBucket", "tokens -= 1", "tokens -= 0", "violated RateWithinBound"),
         ("CircuitBreaker", "permit != self.generation", "False", "violated Probes"),
+        ("CircuitBreaker", "generation += 1", "generation = 1", "violated Probes"),
         ("Gateway", "outstanding -= 1", "outstanding -= 0", "violated Permits"),
         ("TokenBucket", "tokens -= 1", "tokens -= 2", "stalled FullRate"),
         ("CircuitBreaker", '"closed" if ok else ', "", "stalled Breakers"),

@@ -19,6 +19,8 @@ if TYPE_CHECKING:
 MAX_ORDER_SHOWN = 12  # The number of operations of an order to list.
 MAX_ROWS = 30
 
+NOTHING_TO_CHECK = "Nothing to check"
+
 
 @dataclass(frozen=True)
 class Contradiction:
@@ -98,7 +100,7 @@ class ConsistencyResult:
                 f"Could not decide whether {what} is {self.definition}: {self.reason}."
             )
         if self.holds and self.is_empty:
-            return f"Nothing to check: in {what} none is known to have succeeded."
+            return f"{NOTHING_TO_CHECK}: in {what} none is known to have succeeded."
         key = self.contradiction.key if self.contradiction else None
         where = "" if key is None else f" at {key!r}"
         return (

@@ -7,6 +7,7 @@ from enum import Enum
 from traceback import format_exception
 
 from lessons.check.check_result import first_failure
+from lessons.check.consistency.result import NOTHING_TO_CHECK
 from lessons.check.sweeps.adversary import run_with_aimed_faults
 from lessons.check.sweeps.case import Case, FinalCheck, name_of
 from lessons.check.sweeps.wire import messages_have_handlers, messages_survive_the_codec
@@ -130,9 +131,12 @@ def final_check_finding(
         if (violated := invariant_finding(sim)) is not None:
             return violated
         if reason:
+            name = name_of(check)
+            if reason.startswith(NOTHING_TO_CHECK):  # An idle store is not unsafe.
+                name, reason = "DoesWork", "no operation succeeds"
             return Finding(
                 FindingKind.FINAL_CHECK,
-                name_of(check),
+                name,
                 reason,
                 sim.now,
                 len(sim.trace),

@@ -57,6 +57,8 @@ class Revocation(Comparison[Story, list[View]]):
         )
         leaks = total(views, "leaked")
         verdict = [(f"{leaks} leaked", "failed" if leaks else "ok")]
+        if denied := sum(outcome == "denied" for _, outcome in carol):
+            verdict.append((f"{denied} locked out", "failed"))
         if unanswered := total(views, "unanswered"):
             verdict.append((f"{unanswered} unanswered", "pending"))
         verdict.append((f"{model.remote(views)} ask leader", "muted"))

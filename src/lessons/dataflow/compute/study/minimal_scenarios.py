@@ -255,6 +255,8 @@ def SameWordSameReducer(rng: Random) -> str | None:
 
     def in_process(salt: str) -> set[tuple[str, int]]:
         def salted(value: object) -> int:
+            if isinstance(value, tuple):
+                return hash(tuple(map(salted, value)))
             if isinstance(value, int | float):
                 return hash(value)
             return Random(f"{salt} {value!r}").getrandbits(63)

@@ -87,8 +87,15 @@ def trip(breaker: CircuitBreaker, now: float) -> bool:
 def ProbesAreLimited(rng: Random) -> Iterator[str]:
     """Answer no probe, but end calls that began before the breaker opened."""
     breaker = CircuitBreaker()
-    permits = [breaker.acquire() for _ in range(MANY)]
     now = 0.0
+    if rng.random() < 0.5 and trip(breaker, now):  # This is not its first outage.
+        now += breaker.open_for + 1
+        for _ in range(MANY):
+            if breaker.admits(now):
+                breaker.release(now, breaker.acquire(), True)
+        if breaker.state != "closed":
+            return
+    permits = [breaker.acquire() for _ in range(MANY)]
     for _ in range(rng.randint(1, 2)):
         if not trip(breaker, now):
             return

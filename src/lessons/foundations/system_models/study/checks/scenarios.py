@@ -192,7 +192,8 @@ def relay_crashes(seed: int) -> Simulation:
     rng = Random(seed)
     sim.at(0.0).set_link(loss=0.5)
     sim.at(0.01).ask("server", "set_price", ["tea", 4])
-    sim.at(0.01).ask("server", "set_price", ["coffee", 5])
+    for price in range(5, 6 + seed % 3):  # Several may wait for one that was lost.
+        sim.at(0.01).ask("server", "set_price", ["coffee", price])
     for node in ("server", rng.choice(NODES[1:])):
         sim.at(rng.uniform(0.02, 0.06)).crash(node)
     sim.at(0.06).set_link()
