@@ -19,6 +19,7 @@ pytestmark = pytest.mark.extended
         ("Gateway", "outstanding -= 1", "outstanding -= 0", "violated Permits"),
         ("TokenBucket", "tokens -= 1", "tokens -= 2", "stalled FullRate"),
         ("CircuitBreaker", '"closed" if ok else ', "", "stalled Breakers"),
+        ("CircuitBreaker.transition", "self.failures = 0", "pass", "stalled Breakers"),
         ("two_choices", " < ", " > ", "stalled Busy"),
         ("Gateway", "timeout == ATTEMPT_TIMEOUT", "True", "stalled OnlyFailing"),
         ("Gateway", "HttpResponse(404)", "HttpResponse(200)", "stalled ServesAgain"),

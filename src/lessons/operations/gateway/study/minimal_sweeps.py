@@ -126,9 +126,16 @@ def BreakersOpenAndClose(rng: Random) -> Iterator[str]:
                 breaker.release(now, breaker.acquire(), ok)
             if ok is False and breaker.state == "closed":
                 yield "a failed probe closes it"
-        if breaker.state != "closed":
+            if breaker.state == "closed":
+                break
+        else:
             yield f"it stays {breaker.state} after the {outage} outage"
             return
+        fresh = CircuitBreaker()
+        for each in (breaker, fresh):
+            each.release(now, each.acquire(), False)
+        if breaker.state != fresh.state:
+            yield f"after the {outage} outage, one failure excludes the server again"
 
 
 def BusyServersAreNotPreferred(rng: Random) -> Iterator[str]:
