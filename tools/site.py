@@ -13,6 +13,7 @@ import sys
 import time
 from collections.abc import Iterable, Iterator
 from concurrent.futures import ThreadPoolExecutor
+from contextlib import suppress
 from functools import partial
 from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
 from mimetypes import MimeTypes
@@ -238,6 +239,11 @@ def size(folder: Path) -> str:
 class _Quiet(SimpleHTTPRequestHandler):
     # Python's own table, because the Windows registry may call scripts text/plain.
     extensions_map = MimeTypes().types_map[True] | {".wasm": "application/wasm"}
+
+    def handle(self) -> None:
+        """Serve a reader, who may leave the page during a download."""
+        with suppress(ConnectionError):
+            super().handle()
 
     def log_message(self, format: str, *args: object) -> None:
         """Do not log requests."""

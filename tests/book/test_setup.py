@@ -55,6 +55,14 @@ def test_scripts_are_served_as_javascript_whatever_the_system_says(
             assert it.headers.get_content_subtype() == "javascript"
 
 
+def test_a_reader_who_leaves_during_a_download_causes_no_error(tmp_path: Path) -> None:
+    ours, theirs = socket.socketpair()
+    with theirs:
+        theirs.sendall(b"GET / HTTP/1.0\r\n\r\n")
+    with ours, site.server(0, tmp_path) as server:
+        server.finish_request(ours, ("127.0.0.1", 0))
+
+
 def test_a_requested_port_that_is_taken_is_an_error(tmp_path: Path) -> None:
     with socket.socket() as taken:
         taken.bind(("127.0.0.1", 0))
