@@ -59,6 +59,7 @@ from lessons.check.sweeps import (
     input_sweep,
     sweep,
 )
+from lessons.check.sweeps.heavy_tails import log_uniform
 from lessons.check.violation import InvariantBroken, assert_invariants
 
 __all__ = [
@@ -86,6 +87,7 @@ __all__ = [
     "input_sweep",
     "invariant",
     "linearizable",
+    "log_uniform",
     "models",
     "parse_ascii_history",
     "replay",

@@ -24,7 +24,7 @@ def command_for(case: Case) -> str:
     If the scenario or a parameter cannot be imported by name, the result is a Python
     call to ``replay`` instead.
     """
-    if case.is_aimed and not case.sweep.name:
+    if (case.is_aimed or case.has_heavy_tails) and not case.sweep.name:
         case = case.with_explicit_faults()  # The command names only ``build``.
     try:
         return " ".join([COMMAND, *arguments(case)])

@@ -9,6 +9,7 @@ from typing import Any
 
 from lessons.check.check_result import CheckResult
 from lessons.check.sweeps.adversary import run_with_aimed_faults
+from lessons.check.sweeps.heavy_tails import heavy_tails, is_chosen
 from lessons.sim import Action, Simulation
 
 Seed = int | str
@@ -43,6 +44,11 @@ class Sweep:
             It is needed if a system that refuses every request would pass the other
             checks. Faults may prevent all work, so a seed fails this check only if both
             it and seed 0 also do so without faults.
+        asynchronous: Whether the system must be safe however late messages arrive, and
+            however many are lost. Two seeds in five then give the default link
+            heavy-tailed delays and up to 50% loss, until ``until``. (A link that
+            neither reorders nor loses messages only gets the delays.) No protocol need
+            make progress on such a network, so those runs are judged only for safety.
 
     Raises:
         TypeError: If ``build`` or a final check is not callable, or ``operations`` is a
@@ -58,6 +64,7 @@ class Sweep:
     name: str = ""
     aimed: bool = False
     work: FinalCheck | None = None
+    asynchronous: bool = False
 
     def __post_init__(self) -> None:
         if not callable(self.build):
@@ -130,7 +137,14 @@ class Case:
             )
         if self.actions is not None:
             sim.replan(self.actions)
+        elif self.has_heavy_tails:
+            sim.apply(heavy_tails(sim, self.sweep.until))
         return sim
+
+    @property
+    def has_heavy_tails(self) -> bool:
+        """Whether this seed's network is too bad to expect progress."""
+        return self.sweep.asynchronous and is_chosen(self.seed)
 
     @property
     def is_aimed(self) -> bool:

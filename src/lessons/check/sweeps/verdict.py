@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from dataclasses import dataclass, field, replace
 from enum import Enum
+from functools import wraps
 from traceback import format_exception
 
 from lessons.check.check_result import first_failure
@@ -95,17 +96,31 @@ def judge(case: Case) -> CaseResult:
             run_with_aimed_faults(sim, case.end)
         if sim.violation is None:
             sim.run(case.end)
-        checks = (
-            *case.sweep.checks,
-            messages_have_handlers,
-            messages_survive_the_codec,
-        )
+        own = case.sweep.checks
+        if case.has_heavy_tails:
+            own = tuple(map(only_for_safety, own))
+        checks = (*own, messages_have_handlers, messages_survive_the_codec)
         finding = invariant_finding(sim) or final_check_finding(sim, checks)
         return CaseResult(sim, finding or idleness_finding(case, sim))
     except Exception as error:
         # A final check may have continued the run until an invariant was violated.
         violated = invariant_finding(sim) if sim is not None else None
         return CaseResult(sim, violated or error_finding(error, sim))
+
+
+def only_for_safety(check: FinalCheck) -> FinalCheck:
+    """Excuse a lack of progress. The check still runs, since it may extend the run."""
+
+    @wraps(check)
+    def lenient(sim: Simulation) -> str | None:
+        try:
+            reason = first_failure(check, check(sim))
+        except TimeoutError:
+            return None
+        is_idle = reason is not None and reason.startswith(NOTHING_TO_CHECK)
+        return reason if hasattr(check, "description") and not is_idle else None
+
+    return lenient
 
 
 def invariant_finding(sim: Simulation) -> Finding | None:
@@ -146,7 +161,7 @@ def final_check_finding(
 
 def idleness_finding(case: Case, sim: Simulation) -> Finding | None:
     """Report a system that does no work, either in this run or without faults."""
-    work = case.sweep.work
+    work = None if case.has_heavy_tails else case.sweep.work
     if work is None or (reason := first_failure(work, work(sim))) is None:
         return None
     unchecked = replace(case, sweep=replace(case.sweep, work=None))
@@ -154,7 +169,7 @@ def idleness_finding(case: Case, sim: Simulation) -> Finding | None:
     for seed in dict.fromkeys((case.seed, 0)):
         calm = judge(replace(unchecked, seed=seed).without_faults())
         if calm.sim is None or first_failure(work, work(calm.sim)) is None:
-            return calm.finding
+            return None  # Any failure of that run is not a failure of this one.
     reason += ", even without faults"
     return Finding(FindingKind.FINAL_CHECK, "DoesWork", reason, sim.now, len(sim.trace))
 
