@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Iterator
 from random import Random
 from typing import Any
+from unittest.mock import ANY
 
 from lessons.classroom.attempt import outcomes
 from lessons.classroom.exercise import FIXED_SEED, Exercise
@@ -86,11 +87,28 @@ def _draws_from_generator(exercise: Exercise) -> bool:
 def _shortcuts(exercise: Exercise) -> Iterator[tuple[str, Any]]:
     """Yield attempts that do none of the work."""
     stub = exercise.stub
+    yield "an answer that equals everything", _always_equal(stub)
     if isinstance(stub, type):
         yield "an empty subclass of the stub", type("Empty", (stub,), {})
         yield "an empty subclass of the stub's base", type("Empty", stub.__bases__, {})
     elif inspect.signature(stub).parameters:
         yield "a table of the sample answers", _table_of_answers(exercise)
+
+
+def _always_equal(stub: Any) -> Any:
+    """Make a function, or a class with methods, whose results equal everything."""
+    if isinstance(stub, type):
+        methods = {
+            name: _always_equal(method)
+            for name, method in vars(stub).items()
+            if inspect.isfunction(method) and not name.startswith("__")
+        }
+        return type("AlwaysEqual", (stub,), methods)
+
+    async def coroutine(*args: Any, **kwargs: Any) -> Any:
+        return ANY
+
+    return coroutine if inspect.iscoroutinefunction(stub) else lambda *_, **__: ANY
 
 
 def _table_of_answers(exercise: Exercise) -> Any:

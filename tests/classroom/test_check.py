@@ -53,6 +53,7 @@ def test_the_failing_run_plays_in_the_report() -> None:
     report = check(NAME, bug("returns the number and not the total"))
     html = report.html()
     assert 'id="player-report-adding-adder"' in html
+    assert "This run fails the check “the total grows”." in html
     assert "Grows is broken" in html
     assert "<li>fails: the total grows</li>" in html
 

@@ -7,10 +7,12 @@ from dataclasses import replace
 from pathlib import Path
 from random import Random
 from typing import Any
+from unittest.mock import ANY
 
 import pytest
 
-from lessons.classroom import check, expect_call
+from lessons.classroom import CheckFailed, check, expect_call
+from lessons.classroom.attempt import is_untouched
 from lessons.classroom.exercise import (
     FIXED_SEED,
     NoExercise,
@@ -20,6 +22,7 @@ from lessons.classroom.exercise import (
     read,
 )
 from lessons.classroom.handout import grade
+from tests.classroom.pasting import pasted_solution
 from tests.classroom.proof import SEEDS, problems, problems_of_rigour
 
 ADDER = Path(__file__).parent / "exercises/samples/adding/adder.py"
@@ -38,16 +41,23 @@ def place(path: Path) -> str:
     return f"{path.parent.parent.name}/{name_of(path)}"
 
 
-@pytest.mark.parametrize("path", [ADDER, MAXIMUM, *every_exercise()], ids=place)
+@pytest.mark.parametrize("path", [ADDER, MAXIMUM], ids=place)
+def test_the_sample_exercises_have_no_problems(path: Path) -> None:
+    assert problems(read(path)) == []
+
+
+@pytest.mark.parametrize("path", every_exercise(), ids=place)
 @pytest.mark.parametrize(
     "seeds",
     [SEEDS[:1], pytest.param(SEEDS[1:], marks=pytest.mark.extended)],
     ids=["first", "further"],
 )
-def test_the_solution_passes_and_the_stub_and_classic_mistakes_fail(
+def test_the_printed_solution_passes_and_the_stub_and_classic_mistakes_fail(
     path: Path, seeds: tuple[int, ...]
 ) -> None:
-    assert problems(read(path), seeds) == []
+    with pasted_solution(path) as attempt:
+        assert not is_untouched(read(path).stub, attempt)
+        assert problems(replace(read(path), solution=attempt), seeds) == []
 
 
 @pytest.mark.extended
@@ -115,6 +125,12 @@ def test_an_inherited_solution_and_incomplete_feedback_are_reported() -> None:
     )
     assert "an empty subclass of the stub's base passes every check" in found
     assert "lacks input, expected and actual result" in found[-1]
+
+
+@pytest.mark.parametrize("result", [ANY, (ANY, ANY), (1, {"a": [ANY]})], ids=repr)
+def test_no_part_of_a_result_may_equal_everything(result: object) -> None:
+    with pytest.raises(CheckFailed, match="<ANY>"):
+        expect_call(lambda: result, returns=(1, {"a": [2]}))
 
 
 def test_a_report_shows_input_expected_actual_and_the_seed(

@@ -22,7 +22,7 @@ import pytest
 
 from lessons.classroom import BadExercise
 from lessons.classroom.attempt import is_untouched
-from lessons.classroom.exercise import files, read
+from lessons.classroom.exercise import files, read, source_for_readers
 from lessons.classroom.handout import grade, handout, starter_code
 from lessons.cli import main
 from tests import teaching_guide
@@ -56,7 +56,7 @@ def test_the_starter_code_of_every_exercise_runs_and_is_the_stub(
         exec(compile(code, exercise.name, "exec", dont_inherit=True), vars(student))
         attempt = getattr(student, exercise.stub.__name__)
         assert is_untouched(exercise.stub, attempt), exercise.name
-        assert exercise.solution_source() not in code, exercise.name
+        assert source_for_readers(exercise.solution) not in code, exercise.name
 
 
 def test_a_stub_that_refers_to_the_solution_is_refused(course: Path) -> None:
@@ -193,7 +193,7 @@ def test_nbgrader_releases_collects_and_grades_a_handout(course: Path) -> None:
     follow_guide("collect")
     (empty,) = (course / "submitted").iterdir()
     levels = read(next(p for p in files() if p.match("quorums/levels.py")))
-    right = f"{levels.solution_source()}\nenough = {levels.solution.__name__}"
+    right = levels.solution_source()
     noisy = "import sys\nmaximum = lambda xs: print(xs, file=sys.stderr) or max(xs)"
     submissions = {
         "correct": answered(released, right, noisy),

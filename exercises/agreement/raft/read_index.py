@@ -19,6 +19,7 @@ from typing import Any
 from lessons.agreement.raft.study.minimal_scenarios import scripted, server_names
 from lessons.check import with_mixin
 from lessons.classroom import CheckFailed
+from lessons.classroom.expect import is_equal
 from lessons.minimal.raft import RaftServer, Role
 from lessons.node import TimedOut, message
 from lessons.sim import Simulation
@@ -67,7 +68,10 @@ class ReadIndexServer(RaftServer):
 
 
 def mistaken(
-    needed: Callable[[int], int], checks_commit: bool = True, checks_terms: bool = True
+    needed: Callable[[int], int],
+    checks_commit: bool = True,
+    checks_terms: bool = True,
+    keeps_term: bool = True,
 ) -> type[RaftServer]:
     """Return a server that awaits ``needed(size)`` replies, and may skip a check."""
 
@@ -82,6 +86,8 @@ def mistaken(
                 replies = await self.gather(self.peers, self.Confirm(), first, 0.1)
             except TimedOut:
                 return None
+            if not keeps_term:
+                term = self.term
             if checks_terms and any(each.term > term for each in replies.values()):
                 return None
             return list(self.applied)
@@ -97,6 +103,7 @@ BUGS = {
     "waits for every server": mistaken(lambda size: size - 1),
     "reads before the no-op": mistaken(lambda size: size // 2, checks_commit=False),
     "ignores higher terms": mistaken(lambda size: size // 2, checks_terms=False),
+    "reads its term after waiting": mistaken(lambda size: size // 2, keeps_term=False),
 }
 
 
@@ -129,7 +136,7 @@ def expect(sim: Simulation, at: float, given: str, *allowed: list[str] | None) -
     length = len(server.log)
     trace = sim.run(until=at + 0.21)
     expected = " or ".join(map(repr, allowed))
-    if server.result not in allowed:
+    if not any(is_equal(server.result, each) for each in allowed):
         actual = repr(server.result)
         raise CheckFailed(given=given, expected=expected, actual=actual, trace=trace)
     if server.role is Role.LEADER and len(server.log) != length:
@@ -161,13 +168,17 @@ def samples(attempt: type[RaftServer], rng: Random) -> Iterator[Callable[[], Non
             expect(sim, 0.07, f"n1's side has {size // 2} of {size} servers", None)
 
     def a_deposed_leader_does_not_return_stale_data() -> None:
-        sim = cluster(attempt, 3, commands, 3)
-        sim.at(0.06).isolate("n1")
-        sim.at(0.06).ask("n2", "time_out")
-        propose_z(sim, "n2", 0.11)
-        sim.at(0.16).heal()
-        given = "n2 has committed z in a later term, and the network has just healed"
-        expect(sim, 0.162, given, None, [*commands, "z"])
+        # Healing at any point between two heartbeats lets n1 hear of the new term
+        # before, during or after the read.
+        for step in range(10):
+            healed = round(0.16 + 0.01 * (step + rng.random()), 3)
+            sim = cluster(attempt, 3, commands, 3)
+            sim.at(0.06).isolate("n1")
+            sim.at(0.06).ask("n2", "time_out")
+            propose_z(sim, "n2", 0.11)
+            sim.at(healed).heal()
+            given = "n2 has committed z in a later term, and n1 has just reconnected"
+            expect(sim, healed + 0.002, given, None, [*commands, "z"])
 
     def a_new_leader_waits_until_it_knows_what_is_committed() -> None:
         sim = cluster(attempt, 3, commands, 2)

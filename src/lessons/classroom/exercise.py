@@ -14,6 +14,7 @@ from random import Random
 from types import ModuleType
 from typing import Any
 
+from lessons.classroom import excerpt
 from lessons.node.errors import LessonsError
 from lessons.resources import data_directory
 
@@ -75,13 +76,19 @@ class Exercise:
         return source_for_readers(self.stub)
 
     def solution_source(self) -> str:
-        """Return the code of the solution."""
-        return source_for_readers(self.solution)
+        """Return the solution as code that can replace the starter code.
+
+        It has the stub's name, and includes its imports and helpers.
+        """
+        module = inspect.getsource(sys.modules[self.solution.__module__])
+        code, names = excerpt.with_helpers(module, source_for_readers(self.solution))
+        code = excerpt.defined_as(code, self.solution.__name__, self.stub.__name__)
+        return excerpt.with_imports(module, code, names)
 
 
 def source_for_readers(written: Any) -> str:
     """Return a definition's source without linter and type-checker comments."""
-    return re.sub(r"  # (type: ignore|noqa).*", "", inspect.getsource(written).rstrip())
+    return excerpt.without_directives(inspect.getsource(written))
 
 
 def folder() -> Path:

@@ -43,9 +43,9 @@ def expect_equal(
         trace: The run that produced the result.
 
     Raises:
-        CheckFailed: The results differ.
+        CheckFailed: The results differ, or a part of ``actual`` equals everything.
     """
-    if actual != expected:
+    if not is_equal(actual, expected):
         raise CheckFailed(
             given=given, expected=_code(expected), actual=_code(actual), trace=trace
         )
@@ -66,6 +66,20 @@ def expect_call(function: Callable[..., Any], *args: Any, returns: object) -> No
             given=given, expected=_code(returns), actual=f"raised {_code(error)}"
         ) from error
     expect_equal(actual, returns, given=given)
+
+
+def is_equal(actual: object, expected: object) -> bool:
+    """Compare like ``==``, but reject a result that equals everything."""
+    return actual == expected and not _has_wildcard(actual)
+
+
+def _has_wildcard(value: object) -> bool:
+    """Whether a value is or contains an object like ``unittest.mock.ANY``."""
+    if value == object():
+        return True
+    if isinstance(value, dict):
+        value = list(value.values())
+    return isinstance(value, list | tuple) and any(map(_has_wildcard, value))
 
 
 def _code(value: object) -> str:

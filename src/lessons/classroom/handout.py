@@ -2,17 +2,17 @@
 
 from __future__ import annotations
 
-import ast
 import inspect
 import io
 import json
 import re
-from collections.abc import Iterator, Mapping
+from collections.abc import Mapping
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
 
 from lessons.classroom.attempt import assess, is_untouched
+from lessons.classroom.excerpt import names_read, with_helpers, with_imports
 from lessons.classroom.exercise import (
     BadExercise,
     Exercise,
@@ -135,57 +135,15 @@ def starter_code(exercise: Exercise, path: Path) -> str:
         BadExercise: The stub refers to the solution.
     """
     source = path.read_text(encoding="utf8")
-    body = ast.parse(source).body
-    stub = exercise.stub_source()
-    needed = _names_in(ast.parse(stub)) - {exercise.stub.__name__}
-    definitions: list[str] = []
-    for statement in reversed(body):  # A definition precedes its users.
-        if needed & set(_defined_by(statement)):
-            needed |= _names_in(statement)
-            decorators = getattr(statement, "decorator_list", [])
-            first = min(node.lineno for node in [statement, *decorators])
-            lines = source.splitlines()[first - 1 : statement.end_lineno]
-            definitions.insert(0, "\n".join(lines))
+    code, needed = with_helpers(source, exercise.stub_source())
     answer = exercise.solution.__name__
     if answer in needed:
         raise BadExercise(f"the stub of {exercise.name} would reveal its solution")
     spans = " ".join(re.findall(r"`+([^`]+)`+", exercise.task))
     needed |= set(re.findall(r"\w+", spans))
     if inspect.getmodule(exercise.solution) is inspect.getmodule(exercise.stub):
-        needed |= _names_in(ast.parse(source_for_readers(exercise.solution)))
-    imports = "\n".join(_imports(body, needed - {answer} | {"annotations"}))
-    return "\n\n\n".join(filter(None, [imports, *definitions, stub]))
-
-
-def _names_in(tree: ast.AST) -> set[str]:
-    """Return the names that are read in ``tree``, other than its local variables."""
-    names = [node for node in ast.walk(tree) if isinstance(node, ast.Name)]
-    local = {node.arg for node in ast.walk(tree) if isinstance(node, ast.arg)}
-    local |= {node.id for node in names if isinstance(node.ctx, ast.Store)}
-    return {node.id for node in names} - local
-
-
-def _defined_by(statement: ast.stmt) -> Iterator[str]:
-    match statement:
-        case ast.FunctionDef() | ast.AsyncFunctionDef() | ast.ClassDef():
-            yield statement.name
-        case ast.Assign() | ast.AnnAssign():
-            for node in ast.walk(statement):
-                if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store):
-                    yield node.id
-
-
-def _imports(body: list[ast.stmt], needed: set[str]) -> Iterator[str]:
-    """Yield the import statements, reduced to the needed names."""
-    for statement in body:
-        if isinstance(statement, ast.Import | ast.ImportFrom):
-            statement.names = [
-                alias
-                for alias in statement.names
-                if (alias.asname or alias.name.partition(".")[0]) in needed
-            ]
-            if statement.names:
-                yield ast.unparse(statement)
+        needed |= names_read(source_for_readers(exercise.solution))
+    return with_imports(source, code, needed - {answer})
 
 
 def _cells(

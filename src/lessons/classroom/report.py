@@ -138,7 +138,7 @@ class CheckReport(Displayable):
             failure.trace,
             id=f"report-{slug}",
             title=f"{self.exercise.title}: a failing run",
-            caption=" ".join(f"{failure.claim}: {failure.failure}".split()),
+            caption=f"This run fails the check “{failure.claim}”.",
         )
 
     def body(self) -> str:
@@ -275,8 +275,9 @@ def solution(name: str) -> Page:
         folded(f"Hint {number}", prose(hint))
         for number, hint in enumerate(exercise.hints, 1)
     )
+    advice = prose("To try it, paste it just above the call of `check`.")
     html = (
         '<div class="lesson-solution">'
-        f"{hints}{folded('A solution', highlight(source))}</div>"
+        f"{hints}{folded('A solution', highlight(source) + advice)}</div>"
     )
     return Page(f"solution {name}", source, html)

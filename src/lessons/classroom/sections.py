@@ -49,7 +49,7 @@ def defined_names(source: str, span: range) -> set[str]:
     names: set[str] = set()
     for statement in ast.parse(source).body:
         if statement.lineno <= span.stop and _end(statement) > span.start:
-            names.update(_names_bound_by(statement))
+            names.update(names_bound_by(statement))
     return names
 
 
@@ -57,11 +57,11 @@ def every_name(source: str) -> set[str]:
     """Return the names of a module's classes, functions, fields and constants."""
     tree = ast.parse(source)
     own = [each for each in tree.body if not isinstance(each, IMPORTS)]
-    names = {name for statement in own for name in _names_bound_by(statement)}
+    names = {name for statement in own for name in names_bound_by(statement)}
     for node in ast.walk(tree):
         match node:
             case ast.ClassDef(body=body):
-                names.update(*map(_names_bound_by, body))
+                names.update(*map(names_bound_by, body))
             case ast.Attribute(attr=name, ctx=ast.Store()):
                 names.add(name)
     return names
@@ -98,7 +98,7 @@ def _named_spans(
         elif isinstance(statement, IMPORTS):
             yield prefix + HEADER, span
         else:
-            for name in _names_bound_by(statement):
+            for name in names_bound_by(statement):
                 yield prefix + name, span
         if isinstance(statement, ast.ClassDef):
             yield from _named_spans(statement.body, lines, f"{prefix}{statement.name}.")
@@ -121,7 +121,8 @@ def _end(statement: ast.stmt) -> int:
     return statement.end_lineno or statement.lineno
 
 
-def _names_bound_by(statement: ast.stmt) -> list[str]:
+def names_bound_by(statement: ast.stmt) -> list[str]:
+    """Return the names that a definition, an import or an assignment binds."""
     match statement:
         case ast.ClassDef() | ast.FunctionDef() | ast.AsyncFunctionDef():
             return [statement.name]

@@ -128,7 +128,7 @@ class Student:
         self.edit(
             f'check("{name}", {exercise.stub.__name__})',
             f"{exercise.solution_source()}\n\n\n"
-            f'check("{name}", {exercise.solution.__name__})',
+            f'check("{name}", {exercise.stub.__name__})',
         )
 
     def come_back_twice(self) -> None:
