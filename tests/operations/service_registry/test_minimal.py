@@ -45,7 +45,7 @@ def test_a_design_that_fits_no_role_is_not_ignored() -> None:
     ("design", "invariant"),
     [
         (minimal_scenarios.Registry, None),
-        (minimal_scenarios.PlainRegistry, "EvictionsAreBounded"),
+        (minimal_scenarios.WatchedRegistry, "EvictionsAreBounded"),
     ],
 )
 def test_a_partition_evicts_nothing(design: type, invariant: str | None) -> None:
@@ -102,7 +102,7 @@ def test_the_second_registry_takes_over() -> None:
 
 
 def test_an_unhealthy_instance_withdraws_and_returns() -> None:
-    sim = minimal_scenarios.cluster(minimal_scenarios.PlainRegistry)
+    sim = minimal_scenarios.cluster(minimal_scenarios.WatchedRegistry)
     sim.apply(script("15 shop-1 toggle_database; 35 shop-1 toggle_database"))
     for time, listed in ((20, True), (22, False), (40, False), (42, True)):
         sim.run(time)

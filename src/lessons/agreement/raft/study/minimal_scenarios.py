@@ -115,7 +115,7 @@ def scripted(
         timeouts: Fixed election timeouts in seconds, which are scaled if the design's
             range is not ``SCRIPTED_RANGE``. The other servers start an election only
             when the script asks them to ``time_out``.
-        logs: The initial logs, in the notation of ``WatchedMinimal``.
+        logs: The initial logs, in the notation of ``WatchedServer``.
         term: The initial term.
         client: Whether to add Alice.
     """

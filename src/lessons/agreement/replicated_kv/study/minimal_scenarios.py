@@ -25,15 +25,16 @@ from lessons.minimal.replicated_kv import (
 from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
 
 SERVERS = ("n1", "n2", "n3")
-INVARIANTS = (variant(ExactlyOnce, needs={"effects": "Audited"}), SameState)
+INVARIANTS = (variant(ExactlyOnce, needs={"effects": "WatchedServer"}), SameState)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 OPERATIONS = 6  # For each client in a random run.
 
 
-class Audited(KVServer):
-    """Exposes the fields that the full package's invariants read."""
+class WatchedServer(KVServer):
+    """Exposes the fields that the invariants and the pictures read."""
 
     watched: ClassVar[tuple[str, ...]] = ("effects", "last_applied", "digest")
+    watched += ("role", "commands", "contents", "session_table")
 
     def __init__(self, election_timeout: tuple[float, float] | None = None) -> None:
         super().__init__()
@@ -53,12 +54,6 @@ class Audited(KVServer):
     def digest(self) -> str:
         """The whole state machine, as text."""
         return repr((self.store.data, self.sessions))
-
-
-class WatchedServer(Audited):
-    """Also exposes the fields that the pictures need."""
-
-    watched = (*Audited.watched, "role", "commands", "contents", "session_table")
 
     @property
     def commands(self) -> tuple[tuple[int, str], ...]:

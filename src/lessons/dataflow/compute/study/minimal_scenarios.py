@@ -51,7 +51,7 @@ class AcceptsDuplicates(Master):
         pass
 
 
-class RecordedMaster(Master):
+class WatchedMaster(Master):
     """Exposes a master's attempts and output to invariants and pictures."""
 
     watched = ("bars", "accepted", "remaining", "result", "commits", "splits")
@@ -118,7 +118,7 @@ class RecordedMaster(Master):
         super().check_workers()
 
 
-class RecordedWorker(Worker):
+class WatchedWorker(Worker):
     """Exposes the map outputs that a worker stores."""
 
     watched = ("stored",)
@@ -170,13 +170,13 @@ def job(
     sim = Simulation(seed, network=network, invariants=CORE_INVARIANTS)
     sim.add(
         "master",
-        with_mixin(design, RecordedMaster),
+        with_mixin(design, WatchedMaster),
         splits=[VERSE[number % len(VERSE)] for number in range(maps)],
         reducers=reducers,
         **options,
     )
     for number, duration in enumerate(durations, 1):
-        sim.add(f"w{number}", RecordedWorker, duration=duration)
+        sim.add(f"w{number}", WatchedWorker, duration=duration)
     sim.apply(script(faults) if faults else ())
     return sim
 

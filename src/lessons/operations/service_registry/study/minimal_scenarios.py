@@ -5,7 +5,6 @@ from __future__ import annotations
 from collections.abc import Iterable
 from typing import Any
 
-from lessons.check import with_mixin
 from lessons.minimal import service_registry as minimal
 from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.service_registry.study.checks.common import STEADY, shops
@@ -14,7 +13,7 @@ from lessons.operations.service_registry.study.checks.workload import Buy, Sold
 from lessons.sim import Link, Simulation
 
 
-class PlainRegistry(minimal.Registry):
+class WatchedRegistry(minimal.Registry):
     """The minimal registry, with the fields that pictures and invariants read."""
 
     watched = ("listed", "mode", "ages")
@@ -50,7 +49,7 @@ class PlainRegistry(minimal.Registry):
         return {name: int(now - at) // 5 * 5 for name, at in self.renewed_at.items()}
 
 
-class Registry(PlainRegistry, minimal.SelfPreservingRegistry):
+class Registry(WatchedRegistry, minimal.SelfPreservingRegistry):
     """The self-preserving registry, with the same fields."""
 
 
@@ -77,7 +76,7 @@ class Shop(minimal.Instance):
         self.has_database = not self.has_database
 
 
-class ShowsCache(minimal.DiscoveryClient):
+class WatchedClient(minimal.DiscoveryClient):
     """The minimal client, with the fields that pictures and invariants read."""
 
     watched = ("listed", "lost")
@@ -89,16 +88,7 @@ class ShowsCache(minimal.DiscoveryClient):
         return tuple(self.lookup())
 
 
-def watched(design: type[Node]) -> type[Node]:
-    """Return a node's class, with the fields that pictures and invariants read."""
-    if issubclass(design, minimal.Registry):
-        return with_mixin(design, PlainRegistry)
-    if issubclass(design, minimal.DiscoveryClient):
-        return with_mixin(design, ShowsCache)
-    return design
-
-
-class Gateway(ShowsCache):
+class Gateway(WatchedClient):
     """Sends a request every ``pause`` seconds. ``lost`` counts those that fail."""
 
     def __init__(self, registry: str, pause: float) -> None:
@@ -153,7 +143,7 @@ class Operator(Client):
         self.send("registry", SetOverride(instance, out=False))
 
 
-class NeverEvicts(PlainRegistry):
+class NeverEvicts(WatchedRegistry):
     """Lists an instance until it deregisters."""
 
     def evict_expired(self) -> None:
@@ -185,14 +175,15 @@ def cluster(
     invariants: Iterable[Any] = INVARIANTS,
 ) -> Simulation:
     """Build a registry, instances and a gateway. ``design`` replaces one of them."""
-    if not issubclass(design, PlainRegistry | Shop | Gateway):
-        raise TypeError(f"{design.__name__} must extend PlainRegistry, Shop or Gateway")
+    if not issubclass(design, WatchedRegistry | Shop | Gateway):
+        kinds = "WatchedRegistry, Shop or Gateway"
+        raise TypeError(f"{design.__name__} must extend {kinds}")
 
     def chosen(default: type[Node]) -> type[Node]:
         return design if issubclass(design, default) else default
 
     sim = Simulation(seed, network=network, invariants=invariants)
-    sim.add("registry", design if issubclass(design, PlainRegistry) else Registry)
+    sim.add("registry", design if issubclass(design, WatchedRegistry) else Registry)
     sim.add(shops(instances), chosen(Shop), registry="registry")
     sim.add("gateway", chosen(Gateway), registry="registry", pause=pause)
     return sim

@@ -16,8 +16,8 @@ from lessons.minimal.service_registry import (
 from lessons.operations.service_registry.study.checks import invariants
 from lessons.operations.service_registry.study.checks.common import shops
 from lessons.operations.service_registry.study.minimal_scenarios import (
-    PlainRegistry,
     Registry,
+    WatchedRegistry,
     cluster,
 )
 from lessons.sim import Link, Nemesis, Simulation, State, Uniform
@@ -30,7 +30,7 @@ LOSSY = Link(Uniform(0.005, 0.05), loss=0.02, duplicate=0.05)
 
 @invariant(
     "A restart of the registry does not empty a cache.",
-    needs={"mode": "watched(Registry)", "lost": "watched(DiscoveryClient)"},
+    needs={"mode": "WatchedRegistry", "lost": "WatchedClient"},
 )
 class CacheNeverEmpty(invariants.CacheNeverEmpty):
     """Excuses a cache that follows a log from which instances have been removed."""
@@ -99,7 +99,7 @@ def churn(seed: int) -> Simulation:
     """
     rng = Random(seed)
     sim = cluster(
-        PlainRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=GUARANTEES
+        WatchedRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=GUARANTEES
     )
     crashed, _, *unsteady = rng.sample(shops(6), 6)
     sim.at(rng.uniform(10, 70)).crash(crashed)

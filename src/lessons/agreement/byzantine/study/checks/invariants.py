@@ -11,7 +11,7 @@ RECOVERY_SECONDS = 40
 
 @invariant(
     "No two correct replicas execute different requests in the same slot.",
-    needs={"log": "Drawn"},
+    needs={"log": "WatchedReplica"},
 )
 class ByzantineAgreement:
     """Remembers the first execution in each slot, even across crashes."""
@@ -52,7 +52,7 @@ class UniquePrepared:
 
 @invariant(
     "A correct replica executes only null or a request that a client signed.",
-    needs={"log": "Drawn"},
+    needs={"log": "WatchedReplica"},
 )
 class RequestValidity:
     """Checks the signature of each executed request once."""

@@ -41,7 +41,7 @@ class Correct(Replica):
         return tuple(each.proposal.subject for each in self.prepared.values())
 
 
-class Drawn(Correct):
+class WatchedReplica(Correct):
     """Also shows what the pictures need about slot 0."""
 
     watched = (*Correct.watched, "view", "active", "received", "needed")
@@ -60,7 +60,7 @@ class Drawn(Correct):
         return self.quorum
 
 
-class Impatient(Drawn):
+class Impatient(WatchedReplica):
     """A correct replica whose timer expires on request, as a fast clock would allow."""
 
     def ask_time_out(self, view: int) -> None:

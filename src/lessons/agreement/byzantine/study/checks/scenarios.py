@@ -16,13 +16,13 @@ from lessons.agreement.byzantine.study.checks.naive import IgnoresCertificates
 from lessons.agreement.byzantine.study.checks.nodes import (
     PAYMENTS,
     Correct,
-    Drawn,
     Forger,
     Impatient,
     Payer,
     RandomLiar,
     ScriptedReplica,
     SelectiveSource,
+    WatchedReplica,
     Writer,
 )
 from lessons.check import Changes, Sweep, with_mixin
@@ -47,7 +47,7 @@ def cluster(
     faulty: Mapping[str, Design] | None = None,
     seed: int | str = 1,
     network: Link = STEADY,
-    mixin: Design = Drawn,
+    mixin: Design = WatchedReplica,
 ) -> Simulation:
     """Build n replicas. By default, each message takes 10 ms.
 

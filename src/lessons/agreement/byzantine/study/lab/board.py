@@ -6,9 +6,9 @@ from typing import cast
 
 from lessons.agreement.byzantine.study.checks.nodes import (
     PAYMENTS,
-    Drawn,
     Payment,
     ScriptedReplica,
+    WatchedReplica,
 )
 from lessons.agreement.byzantine.study.checks.scenarios import Design, cluster, names
 from lessons.agreement.byzantine.study.view import TONES
@@ -47,9 +47,9 @@ class LiarBoard(SteppedBoard):
         faulty = dict.fromkeys(self.liars, ScriptedReplica)
         super().__init__(cluster(design, n=n, faulty=faulty, seed=seed))
 
-    def replica(self, name: str) -> Drawn:
+    def replica(self, name: str) -> WatchedReplica:
         """Return a correct replica."""
-        return cast(Drawn, self.sim.node(name))
+        return cast(WatchedReplica, self.sim.node(name))
 
     def accepted(self, name: str) -> str:
         """Return the payment whose proposal a replica has accepted, or ""."""

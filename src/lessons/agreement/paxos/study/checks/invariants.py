@@ -27,7 +27,7 @@ def outcomes(state: State) -> set[str]:
 
 
 @invariant(
-    "At most one value is ever chosen or learned.", needs={"votes": "DrawnAcceptor"}
+    "At most one value is ever chosen or learned.", needs={"votes": "WatchedAcceptor"}
 )
 def ConsensusAgreement(state: State) -> str | None:
     """Examine every vote ever cast, including those that were later replaced."""

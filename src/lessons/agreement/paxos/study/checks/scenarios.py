@@ -14,11 +14,11 @@ from lessons.agreement.paxos.study.checks.invariants import (
 )
 from lessons.agreement.paxos.study.checks.workload import (
     BusyClient,
-    DrawnAcceptor,
     EagerProposer,
     ExploredAcceptor,
     ScriptedClient,
     ScriptedServer,
+    WatchedAcceptor,
     WatchedProposer,
 )
 from lessons.check import Sweep, with_mixin
@@ -42,7 +42,7 @@ def add_nodes(
     driver: type[Proposer],
     proposers: tuple[str, ...],
     learners: tuple[str, ...],
-    watcher: type[Acceptor] = DrawnAcceptor,
+    watcher: type[Acceptor] = WatchedAcceptor,
     acceptors: tuple[str, ...] = ACCEPTORS,
     **timing: Any,
 ) -> None:
@@ -61,7 +61,7 @@ def cluster(
     latency: float = 0.01,
     timeout: float = TIMEOUT,
     backoff: float = 0.0,
-    watcher: type[Acceptor] = DrawnAcceptor,
+    watcher: type[Acceptor] = WatchedAcceptor,
 ) -> Simulation:
     """Build the acceptors a1 to a3, Alice's proposer p1 and Bob's proposer p2."""
     sim = Simulation(
@@ -76,7 +76,7 @@ def cluster(
 
 
 def last_seat(
-    design: Design = Proposer, watcher: type[Acceptor] = DrawnAcceptor
+    design: Design = Proposer, watcher: type[Acceptor] = WatchedAcceptor
 ) -> Simulation:
     """Alice books through a1 and a2. Bob then books through a2 and a3."""
     sim = cluster(design, watcher=watcher)

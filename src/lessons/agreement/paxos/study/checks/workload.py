@@ -9,7 +9,7 @@ from lessons.node import RpcError
 CUSTOMERS = {"p1": "Alice", "p2": "Bob", "p3": "Carol"}
 
 
-class WatchedAcceptor(Acceptor):
+class VoteRecorder(Acceptor):
     """Also records every vote. The algorithm never reads this record."""
 
     watched: ClassVar[tuple[str, ...]] = ("votes",)
@@ -27,7 +27,7 @@ class WatchedAcceptor(Acceptor):
         super().save(promised, vote)
 
 
-class DrawnAcceptor(WatchedAcceptor):
+class WatchedAcceptor(VoteRecorder):
     """Also records every promise and rejected Accept, for the pictures."""
 
     watched = ("promised", "promises", "votes", "rejected")
@@ -52,7 +52,7 @@ class DrawnAcceptor(WatchedAcceptor):
             self.rejected += (request.ballot,)
 
 
-class PlainReplica(DrawnAcceptor):
+class PlainReplica(WatchedAcceptor):
     """Acknowledges a write only to its sender, because the opening has no learners."""
 
     def on_accept(self, sender: str, request: Accept) -> None:
@@ -61,7 +61,7 @@ class PlainReplica(DrawnAcceptor):
         super().on_accept(sender, request)
 
 
-class ExploredAcceptor(WatchedAcceptor):
+class ExploredAcceptor(VoteRecorder):
     """Sends no Reject. It affects only retries, and would multiply the states."""
 
     def reply(self, message: object) -> None:

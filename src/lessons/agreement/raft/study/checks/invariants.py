@@ -11,7 +11,7 @@ from lessons.check import invariant
 from lessons.sim import NodeState, State
 from lessons.sim.world import World
 
-LOGS = {"entries": "watched(RaftServer)"}
+LOGS = {"entries": "WatchedServer"}
 
 
 def servers(state: State) -> list[NodeState]:

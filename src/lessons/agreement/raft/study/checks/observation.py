@@ -56,7 +56,7 @@ class Watched(Raft):
             self.election_timeout()
 
 
-class WatchedMinimal(minimal.RaftServer):
+class WatchedServer(minimal.RaftServer):
     """Exposes the minimal server's state under the same names as the full server's.
 
     Args:
@@ -149,4 +149,4 @@ def _full_entry(entry: minimal.Entry) -> Entry:
 
 def watched(design: type[Any] = Raft) -> type[Any]:
     """Return a minimal or full server class, or a naive design, with its mixin."""
-    return with_mixin(design, Watched if issubclass(design, Raft) else WatchedMinimal)
+    return with_mixin(design, Watched if issubclass(design, Raft) else WatchedServer)

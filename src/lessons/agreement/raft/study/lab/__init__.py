@@ -12,7 +12,7 @@ from lessons.agreement.raft.study.checks.counterexamples import PACKAGE_COUNTERE
 from lessons.agreement.raft.study.checks.invariants import CLIENT_GUARANTEES, SAFETY
 from lessons.agreement.raft.study.checks.observation import (
     Watched,
-    WatchedMinimal,
+    WatchedServer,
     watched,
 )
 from lessons.agreement.raft.study.checks.scenarios import DISK
@@ -300,7 +300,7 @@ LAB = Lab(
     opening=OPENING,
     view=RaftView,
     challenges=CHALLENGES,
-    users=(Client, Watched, WatchedMinimal),
+    users=(Client, Watched, WatchedServer),
     alternatives=["full package"],
     only_for=dict.fromkeys(
         ("spares", "pre_vote", "check_quorum", "lease", "compact_after", "chunk_size"),

@@ -10,14 +10,14 @@ from lessons.lab import (
 )
 from lessons.operations.service_registry.study.lab.board import SHOPS, RegistryBoard
 from lessons.operations.service_registry.study.minimal_scenarios import (
-    PlainRegistry,
     RegistersOnce,
     Registry,
     TrustsSnapshots,
+    WatchedRegistry,
 )
 
 DESIGNS = {
-    "plain leases": PlainRegistry,
+    "plain leases": WatchedRegistry,
     CORRECT: Registry,
     "registers only once": RegistersOnce,
     "trusts any snapshot": TrustsSnapshots,

@@ -27,7 +27,7 @@ from lessons.operations.service_registry.study.lab.view import (
 )
 from lessons.operations.service_registry.study.minimal_scenarios import (
     Gateway,
-    PlainRegistry,
+    WatchedRegistry,
     cluster,
 )
 from lessons.viz.draw import Sketch
@@ -41,7 +41,7 @@ class RegistryBoard(SteppedBoard):
     """Follows each instance from its own state to the list, and then to the cache."""
 
     def __init__(
-        self, seed: int | str = 1, *, design: type[Node] = PlainRegistry
+        self, seed: int | str = 1, *, design: type[Node] = WatchedRegistry
     ) -> None:
         checks = (NoEarlyEviction, WatchHasNoGaps, CacheNeverEmpty)
         super().__init__(
@@ -74,9 +74,9 @@ class RegistryBoard(SteppedBoard):
         )
 
     @property
-    def registry(self) -> PlainRegistry:
+    def registry(self) -> WatchedRegistry:
         """The registry's current process."""
-        return cast(PlainRegistry, self.sim.node("registry"))
+        return cast(WatchedRegistry, self.sim.node("registry"))
 
     @property
     def gateway(self) -> Gateway:
