@@ -20,11 +20,11 @@ import yaml
 
 from lessons.chapters import case_studies, chapters, full_name
 from tools.environment import ROOT
-from tools.mutation import edits, exercises
+from tools.mutation import edits, exercises, omissions
 from tools.mutation.protocols import campaign
 from tools.mutation.runner import results
 
-KINDS = ("exercises", "protocols")
+KINDS = ("exercises", "protocols", "omissions")
 EDIT_KINDS = ("edits", "verdicts")
 RECORDS = ROOT / "_build" / "mutation"
 
@@ -32,7 +32,8 @@ RECORDS = ROOT / "_build" / "mutation"
 def harmless(kind: str) -> dict[str, dict[str, str]]:
     """Return the reasons why mutants are correct, by chapter and mutant."""
     path = Path(__file__).parent / "harmless" / f"{kind}.yml"
-    return yaml.safe_load(path.read_text("utf-8")) or {}
+    known = yaml.safe_load(path.read_text("utf-8")) or {}
+    return {chapter: reasons or {} for chapter, reasons in known.items()}
 
 
 def run_kind(
@@ -41,6 +42,11 @@ def run_kind(
     """For each chapter in ``reasons``, yield the check that catches each mutant."""
     if kind == "protocols":
         return campaign.results(reasons, RECORDS / kind)
+    if kind == "omissions":
+        return (
+            omissions.results(chapter, explained, RECORDS / kind / f"{chapter}.json")
+            for chapter, explained in reasons.items()
+        )
     return (
         results(exercises.mutants(chapter), RECORDS / kind / f"{chapter}.json")
         for chapter in reasons
@@ -74,7 +80,7 @@ def main(arguments: list[str]) -> int:
     parser = ArgumentParser(prog="python -m tools.mutation", description=__doc__)
     parser.add_argument("chapters", nargs="*", help="by default, all chapters")
     parser.add_argument(
-        "--kind", choices=(*KINDS, *EDIT_KINDS), help="by default, the first two"
+        "--kind", choices=(*KINDS, *EDIT_KINDS), help="by default, the first three"
     )
     parser.add_argument("--seed", type=int, default=0, help="chooses the edits")
     parser.add_argument("--count", type=int, default=5, help="edits for each page")

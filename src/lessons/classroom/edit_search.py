@@ -102,8 +102,13 @@ class Search:
             name for name, code in edited.items() if original.get(name) != code
         }
 
-    def run(self) -> None:
-        """Try the scripted cases, whose runs are short, and then the sweeps in turn."""
+    def run(self, stop_at_first: bool = False) -> None:
+        """Try the scripted cases, whose runs are short, and then the sweeps in turn.
+
+        Args:
+            stop_at_first: Whether to end with the edit's first failure, as it was
+                found, instead of looking for the most instructive one.
+        """
         try:
             with self._watching():  # Importing the checks runs the listing too.
                 trials = [*self._scripted(), *self._random()]
@@ -123,6 +128,9 @@ class Search:
             if problem is None:
                 self.passed += 1
                 continue
+            if stop_at_first and problem.outcome != "untested":
+                self.problems.append(problem)
+                return
             if problem.outcome == "violated":
                 problem = self._shortened(problem, trials[number:][:FURTHER_RUNS])
             self.problems.append(problem)

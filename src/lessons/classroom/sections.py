@@ -8,6 +8,7 @@ from functools import lru_cache
 
 HEADER = "imports"  # Selects the module's docstring and its imports.
 IMPORTS = ast.Import | ast.ImportFrom
+Function = ast.FunctionDef | ast.AsyncFunctionDef
 
 
 def select(source: str, selector: str) -> range:
@@ -138,3 +139,15 @@ def names_bound_by(statement: ast.stmt) -> list[str]:
                 if isinstance(node, ast.Name) and isinstance(node.ctx, ast.Store)
             ]
     return []
+
+
+def functions(source: str) -> dict[str, Function]:
+    """Return a module's functions and methods, by names such as "Ring.add"."""
+    found = {}
+    pending = [("", node) for node in ast.parse(source).body]
+    for prefix, node in pending:
+        if isinstance(node, ast.ClassDef):
+            pending += [(f"{prefix}{node.name}.", each) for each in node.body]
+        elif isinstance(node, Function):
+            found[prefix + node.name] = node
+    return found
