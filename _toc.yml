@@ -178,6 +178,7 @@ parts:
     chapters:
       - file: book/curriculum
         title: All chapters
+      - file: book/checked
       - file: book/glossary
       - file: book/bibliography
       - file: book/benchmarks

@@ -201,6 +201,7 @@ def notebooks() -> None:
     environment.ensure("full")
     chosen = [f"notebooks/{name}.ipynb" for name in option("ONLY").split()]
     run("tools.notebooks", "run", *chosen)
+    run("tools.notebooks", "times")
 
 
 @task

@@ -1,8 +1,9 @@
 # The parts and chapters of the book: what they are called, what they claim, what the reader builds.
-# The curriculum page and the map on the landing page are made from this file.
+# The curriculum page and its map are made from this file.
 # Their order is that of the book: a chapter builds only on those before it, and _toc.yml follows.
 # A chapter counts as ready when its notebook stands in _toc.yml; nothing here says so.
 # stage: "principles" or "systems", the two stages of the core. A chapter without one is an elective.
+# short_route: true for the few chapters that we recommend reading first.
 # needs: the chapters to read first. They are the lines of the chapter map.
 # project: the page in book/projects/ that builds on the chapter, if there is one.
 # case_study: the comparison that ends a part. Its files are in cases/ instead of <part>/.
@@ -13,6 +14,7 @@
   line: How distributed systems fail, how to test them, and the basic tools for ordering events, detecting failures and comparing data.
   chapters:
     - slug: simulation
+      short_route: true
       name: Simulation
       stage: principles
       needs: []
@@ -48,6 +50,7 @@
   line: Divide data among many nodes, find the node for each key, and rebalance as the cluster changes.
   chapters:
     - slug: hash_ring
+      short_route: true
       name: Hash ring
       stage: principles
       needs: [simulation]
@@ -90,6 +93,7 @@
       claim: A test finds a bug only if it both provokes the failure and recognises it, and each of those is a search problem
       line: A linearizability checker, a shrinker and a model checker, and how random, aimed and exhaustive testing compare on one bug.
     - slug: crdts
+      short_route: true
       project: crdt
       name: CRDTs
       stage: principles
@@ -138,6 +142,7 @@
       claim: Paxos never chooses two values, but it needs favourable timing to choose one
       line: The consensus problem, single-decree Paxos, the FLP result and the ways around it, Multi-Paxos and total order broadcast.
     - slug: raft
+      short_route: true
       project: raft
       name: Raft
       stage: principles

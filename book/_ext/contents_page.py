@@ -4,7 +4,7 @@ import sys
 from collections.abc import Iterator
 from pathlib import Path
 
-from curriculum_data import ELECTIVES, ROOT, read_curriculum
+from curriculum_data import ELECTIVES, ROOT, Chapter, read_curriculum
 
 INTRODUCTION = """\
 # Distributed Systems from Scratch, in Python
@@ -21,15 +21,22 @@ To write a protocol of your own, follow the [tutorial](tutorial.ipynb).
 """
 
 
+def link_to(chapter: Chapter) -> str:
+    """Return a link to a notebook, relative to the contents page."""
+    return f"[{chapter.title}]({chapter.page.removeprefix('notebooks/')}.ipynb)"
+
+
 def lines() -> Iterator[str]:
     """Yield the page as Markdown, with the notebooks in the book's order."""
     yield INTRODUCTION
+    chapters = [each for part in read_curriculum() for each in part.contents]
+    route = ", ".join(link_to(each) for each in chapters if each.short_route)
+    yield f"Start with the **short route**: {route}.\n"
     for part in read_curriculum():
         yield f"## {part.name}\n"
         for chapter in part.contents:
-            link = f"[{chapter.title}]({chapter.page.removeprefix('notebooks/')}.ipynb)"
             label = " (elective)" if chapter.stage == ELECTIVES else ""
-            yield f"- {link}{label}: {chapter.claim.removesuffix('.')}."
+            yield f"- {link_to(chapter)}{label}: {chapter.claim.removesuffix('.')}."
         yield ""
     yield "## Projects\n"
     yield "[Projects](../book/projects.md) explains how to start and check one.\n"

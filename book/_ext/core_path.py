@@ -2,7 +2,8 @@
 
 - ``{core-stage} principles`` lists the pages of one stage.
 - The sidebar labels the electives.
-- Each chapter and case study ends with a link to the next page of the core.
+- Each chapter and case study ends with a link to the next page of the core, and
+  those on the short route with a second link.
 """
 
 import re
@@ -43,13 +44,19 @@ class CoreStage(FromCurriculum):
 
 
 def next_pages(current: Chapter) -> dict[str, Chapter]:
-    """Return the next page of the core, and of this stage if that is another one."""
+    """Return the next page of the core, and of the short route or of this stage."""
     pages = reading_order()
     later = pages[pages.index(current) + 1 :]
     core = [each for each in later if each.stage != ELECTIVES]
     if not core:
         return {}
     links = {"Next in the core": core[0]}
+    if current.short_route:
+        if route := [each for each in later if each.short_route]:
+            links["Next on the short route"] = route[0]
+        else:
+            first_skipped = next(each for each in pages if not each.short_route)
+            links["The short route ends here. Continue with"] = first_skipped
     same_stage = [each for each in core if each.stage == current.stage]
     if same_stage and same_stage[0] != core[0]:
         links[f"Next in {current.stage.title()} alone"] = same_stage[0]
@@ -69,7 +76,7 @@ def add_next_links(
         for label, target in next_pages(current).items()
     )
     if links:
-        context["body"] += f'<nav class="core-next" aria-label="The core">{links}</nav>'
+        context["body"] += f'<nav class="core-next" aria-label="Read on">{links}</nav>'
 
 
 def label_electives(

@@ -29,6 +29,7 @@ class Chapter:
     ready: bool
     project: str | None = None
     stage: str = ELECTIVES
+    short_route: bool = False
 
     @property
     def title(self) -> str:

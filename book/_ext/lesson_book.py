@@ -77,7 +77,7 @@ class FromCurriculum(MarkdownDirective):
 
 
 class ChapterMap(FromCurriculum):
-    """One column of chapters for each part. landing.js draws the prerequisites."""
+    """One column of chapters for each part. chapter-map.js draws the lines."""
 
     def markdown(self) -> Iterator[str]:
         """Write the map as a block of HTML, with links relative to ``book/``."""
@@ -102,12 +102,12 @@ def _map_link(chapter: Chapter, names: dict[str, str]) -> str:
     )
 
 
-def add_landing_script(
+def add_map_script(
     app: Sphinx, page: str, template: str, context: object, doctree: object
 ) -> None:
-    """Load the landing page's script on that page only."""
-    if page == "book/index":
-        app.add_js_file("landing.js", priority=900)
+    """Load the map's script on its page only."""
+    if page == "book/curriculum":
+        app.add_js_file("chapter-map.js", priority=900)
 
 
 class Curriculum(FromCurriculum):
@@ -228,7 +228,7 @@ def setup(app: Sphinx) -> dict[str, object]:
     app.connect("doctree-read", adopt_nodes, priority=900)
     app.add_directive("lesson-player", LessonPlayer)
     app.add_directive("chapter-map", ChapterMap)
-    app.connect("html-page-context", add_landing_script)
+    app.connect("html-page-context", add_map_script)
     app.add_directive("problem-sheet", ProblemSheet)
     app.add_directive("curriculum", Curriculum)
     sources = b"".join(

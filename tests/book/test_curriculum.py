@@ -129,7 +129,7 @@ def test_the_curriculum_page_lists_every_chapter_and_links_to_the_ready_ones(
 
 
 def test_the_map_links_to_every_chapter(site: Path) -> None:
-    html = (site / "book" / "index.html").read_text()
+    html = (site / "book" / "curriculum.html").read_text()
     for chapter in (c for part in read_curriculum() for c in part.chapters if c.ready):
         assert f'{chapter.page}.html" data-chapter="{chapter.slug}"' in html
 

@@ -120,7 +120,7 @@ def test_a_visitor_can_crash_the_leader_without_scrolling(
 def test_the_map_highlights_the_prerequisites_of_a_chapter(
     page: Page, address: str
 ) -> None:
-    page.goto(f"{address}/book/index.html")
+    page.goto(f"{address}/book/curriculum.html")
     chapter = page.locator("[data-chapter=replicated_kv]")
     chapter.focus()
     highlighted = page.locator(".chapter-map a.is-needed")

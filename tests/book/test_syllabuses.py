@@ -7,6 +7,7 @@ from core_path import next_pages, reading_order
 from curriculum_data import STAGES, read_curriculum
 
 from tests.source import ROOT
+from tools.notebooks.files import read, source_of
 
 BOOK = ROOT / "book"
 PAGES = {each.slug: each for each in reading_order()}
@@ -23,6 +24,7 @@ def plans(page: str, heading: str, separator: str) -> list[list[str]]:
 PRINCIPLES, DATABASE, STREAMS = plans("teach.md", "Three 12-week syllabuses", "\n### ")
 FIRST_STAGE = [slug for slug in PAGES if PAGES[slug].stage == "principles"]
 CORE = [slug for slug in PAGES if PAGES[slug].stage != "electives"]
+SHORT = [slug for slug in PAGES if PAGES[slug].short_route]
 
 
 def unmet(plan: list[str]) -> list[str]:
@@ -34,7 +36,9 @@ def unmet(plan: list[str]) -> list[str]:
     ]
 
 
-@pytest.mark.parametrize("plan", [PRINCIPLES, DATABASE, STREAMS, FIRST_STAGE, CORE])
+@pytest.mark.parametrize(
+    "plan", [PRINCIPLES, DATABASE, STREAMS, FIRST_STAGE, CORE, SHORT]
+)
 def test_each_chapter_comes_after_its_prerequisites(plan: list[str]) -> None:
     assert unmet(plan) == []
     assert unmet(plan[::-1])
@@ -50,6 +54,20 @@ def test_following_the_first_link_of_each_page_visits_the_whole_core() -> None:
     while links := next_pages(PAGES[visited[-1]]):
         visited.append(links["Next in the core"].slug)
     assert visited == CORE
+
+
+def test_the_site_and_the_notebooks_lead_along_the_short_route() -> None:
+    for slug, following in zip(SHORT, [*SHORT[1:], "system_models"], strict=True):
+        links = [(label, each.slug) for label, each in next_pages(PAGES[slug]).items()]
+        assert "short route" in links[1][0] and links[1][1] == following
+        ending = source_of(read(ROOT / f"{PAGES[slug].page}.ipynb")["cells"][-1])
+        assert re.findall(r"\*(.+):\* .*/(\w+)\.ipynb", ending) == links
+
+
+@pytest.mark.parametrize("page", ["README.md", "book/index.md"])
+def test_the_first_section_recommends_the_short_route(page: str) -> None:
+    section = (ROOT / page).read_text("utf8").split("\n## ")[1]
+    assert re.findall(r"(\w+)\.ipynb", section) == SHORT
 
 
 def test_a_reader_can_stay_in_one_stage_or_return_from_an_elective() -> None:

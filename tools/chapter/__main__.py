@@ -15,6 +15,7 @@ from lessons.chapters import ASSEMBLY, listing_module
 from tools.notebooks.__main__ import import_text
 from tools.notebooks.files import ROOT
 from tools.notebooks.links import curriculum
+from tools.notebooks.times import update_times
 
 TEMPLATE = Path(__file__).parent / "template"
 
@@ -53,7 +54,10 @@ def main() -> int:
     else:
         print(f"To finish, run 'make detection ONLY={name}' on Linux or macOS.")
     notebook.parent.mkdir(exist_ok=True)
-    return 0 if import_text(notebook, text) else 1
+    if not import_text(notebook, text):
+        return 1
+    update_times()
+    return 0
 
 
 def template_fields(name: str) -> dict[str, str]:

@@ -23,11 +23,15 @@ from tools.notebooks.files import (
 from tools.notebooks.links import BIBLIOGRAPHY, bibliography_page, curriculum
 from tools.notebooks.rules import problems_in
 from tools.notebooks.text import from_text, to_text
+from tools.notebooks.times import update_times
 
 
 def main() -> int:
     """Run the command line. Return 1 if a notebook fails or breaks a rule."""
     options = _parser().parse_args()
+    if options.command == "times":
+        update_times()
+        return 0
     if options.command == "export":
         print(to_text(read(options.notebook)), end="")
         return 0
@@ -61,6 +65,7 @@ def import_text(path: Path, text: str) -> bool:
 def _parser() -> argparse.ArgumentParser:
     parser = argparse.ArgumentParser("python -m tools.notebooks", description=__doc__)
     commands = parser.add_subparsers(dest="command", required=True)
+    commands.add_parser("times", help="update the reading times of pages and routes")
     for name, purpose in (
         ("run", "execute notebooks, store their outputs and check them"),
         ("check", "check notebooks without executing them"),

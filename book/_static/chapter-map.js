@@ -1,4 +1,4 @@
-// The landing page: the arrows of the chapter map.
+// The lines of the chapter map.
 
 (() => {
   "use strict";
