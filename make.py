@@ -109,10 +109,10 @@ def run_tier(tier: int) -> None:
         # tests/second_try.py decides which failures may be caused by a busy machine.
         if not (option("RETRY") and RETRY_LIST.exists()):
             raise
-        print("Retrying the failed files alone. If they pass now, they are flaky.")
-        # A retry of the first tier must not overwrite the list of skipped tests.
-        skipped = [f"--skipped={SKIPPED_LIST}"] if tier == 2 else []
-        run(*pytest(f"--tier={tier}", *skipped, f"@{RETRY_LIST}"))
+        files = RETRY_LIST.read_text(encoding="utf8").split()
+        # GitHub shows a line with this prefix in the summary of the run.
+        print("::warning::Retrying browser tests that failed:", *files, flush=True)
+        run(*pytest(f"--tier={tier}", *files))
 
 
 @task

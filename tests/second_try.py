@@ -1,27 +1,19 @@
 """Select the test files to retry after a failure that a busy machine may have caused.
 
-A browser or a real server can time out under load, whereas a simulated run is
-deterministic and will fail again. A retry could hide a rare counterexample, so failures
-of property-based tests and violations found in real runs are never retried.
+Only tests that use a browser are retried. Any other failure may be a rare
+counterexample, such as a race between real processes, which a retry would hide.
 """
 
 from __future__ import annotations
 
-from collections.abc import Iterable
 from dataclasses import dataclass, field
 from pathlib import Path
 
 import pytest
 
 MAX_FILES = 4  # Failures in more files are unlikely to be caused by load.
-VIOLATION = "A guarantee was violated"
+BROWSER_FIXTURES = {"browser", "tab"}  # Chromium, and the other engines.
 NO_RETRY = "final"
-
-
-def assert_no_violations(violations: Iterable[str]) -> None:
-    """Fail without a retry if a checker found violations in a run of real processes."""
-    if found := list(violations):
-        pytest.fail(f"{VIOLATION}: {found}")
 
 
 @dataclass(eq=False)
@@ -39,8 +31,9 @@ class SecondTry:
     def pytest_runtest_makereport(self, item: pytest.Item) -> object:
         """Mark the report of a failure that must not be retried."""
         report = yield
+        uses_browser = BROWSER_FIXTURES.intersection(getattr(item, "fixturenames", ()))
         if report.failed and (
-            item.get_closest_marker("hypothesis") or VIOLATION in report.longreprtext
+            not uses_browser or item.get_closest_marker("hypothesis")
         ):
             report.user_properties.append((NO_RETRY, True))
         return report

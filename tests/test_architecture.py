@@ -16,6 +16,7 @@ import pytest
 from curriculum_data import read_curriculum
 
 from lessons.chapters import ASSEMBLY, PARTS, listing_module
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT, SRC, Import, Module, modules
 from tools.notebooks.rules import MACHINE_PATH
 
@@ -332,7 +333,10 @@ def test_the_core_is_imported_with_the_standard_library_alone() -> None:
         "    importlib.import_module(name)\n"
     )
     done = subprocess.run(
-        [sys.executable, "-c", program], capture_output=True, text=True
+        [sys.executable, "-c", program],
+        capture_output=True,
+        text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.returncode == 0, done.stderr[-1500:]
 
@@ -340,7 +344,9 @@ def test_the_core_is_imported_with_the_standard_library_alone() -> None:
 def test_the_minimal_modules_load_only_the_programming_model() -> None:
     imports = "".join(f"import lessons.minimal.{name}\n" for name in MINIMAL)
     program = f"{imports}import sys\nprint(*sys.modules)"
-    loaded = subprocess.check_output([sys.executable, "-c", program], text=True)
+    loaded = subprocess.check_output(
+        [sys.executable, "-c", program], text=True, timeout=COMMAND_TIMEOUT
+    )
     ours = {package(name) for name in loaded.split() if name.startswith("lessons.")}
     assert ours == {"minimal", "node"}
 
@@ -459,6 +465,7 @@ def our_files() -> list[Path]:
         cwd=ROOT,
         capture_output=True,
         text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     paths = [
         ROOT / line for line in result.stdout.splitlines() if line.endswith(OUR_TEXT)

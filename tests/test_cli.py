@@ -15,6 +15,7 @@ import typer
 
 from lessons.cli import COMMANDS, application, main
 from lessons.cli.console import reliable_interrupts
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
 
 COMMAND_LINE = re.compile(r"(?:^(?:\$ |exec )?|`)lessons ([a-z][^`#\n]*)", re.MULTILINE)
@@ -51,7 +52,7 @@ def test_finding_a_cluster_imports_no_unrelated_chapter() -> None:
         "import sys; from lessons.net.clusters import find; find('simulation');"
         "assert 'lessons.agreement.raft' not in sys.modules"
     )
-    subprocess.run([sys.executable, "-c", program], check=True)
+    subprocess.run([sys.executable, "-c", program], check=True, timeout=COMMAND_TIMEOUT)
 
 
 def documented_commands() -> list[str]:

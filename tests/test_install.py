@@ -21,6 +21,7 @@ from packaging.utils import canonicalize_name
 import make
 from lessons import __version__, cli
 from lessons.net import cluster_dir
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
 from tools import environment, locks
 from tools.environment import LOCKS, pins
@@ -176,7 +177,9 @@ def test_the_wheel_finds_exercises_and_results_without_a_checkout(
     tmp_path: Path,
 ) -> None:
     build = [sys.executable, "-m", "pip", "wheel", "--no-deps", "--quiet", str(ROOT)]
-    subprocess.run([*build, "--wheel-dir", str(tmp_path)], check=True)
+    subprocess.run(
+        [*build, "--wheel-dir", str(tmp_path)], check=True, timeout=COMMAND_TIMEOUT
+    )
     (wheel,) = tmp_path.glob(f"lessons-{__version__}-*.whl")
     packages = tmp_path / "packages"
     with zipfile.ZipFile(wheel) as archive:
@@ -191,7 +194,9 @@ def test_the_wheel_finds_exercises_and_results_without_a_checkout(
     )
     variables = {**os.environ, "PYTHONPATH": str(packages)}
     command = [sys.executable, "-c", program]
-    output = subprocess.check_output(command, cwd=tmp_path, env=variables, text=True)
+    output = subprocess.check_output(
+        command, cwd=tmp_path, env=variables, text=True, timeout=COMMAND_TIMEOUT
+    )
     count = len(list(ROOT.glob("exercises/*/*/[!_]*.py")))
     assert output.strip() == f"{packages / 'lessons/bundled/exercises'} {count}"
 
@@ -209,7 +214,9 @@ def test_the_documented_git_setting_gives_readable_diffs(tmp_path: Path) -> None
     text = text.replace("<lesson-drawing>", "<lesson-drawing hidden>")
     (tmp_path / "b.ipynb").write_text(text, "utf8")
     script = f"git init -q; {setting}; git add a.ipynb; mv b.ipynb a.ipynb; git diff"
-    diff = subprocess.check_output(script, shell=True, cwd=tmp_path, text=True)
+    diff = subprocess.check_output(
+        script, shell=True, cwd=tmp_path, text=True, timeout=COMMAND_TIMEOUT
+    )
     assert "\n+class Peer" in diff and "\n+--- output" in diff
     assert "<lesson-" not in diff
 

@@ -13,6 +13,7 @@ import pytest
 
 from lessons import ports
 from lessons.ports import LOOPBACK, free_ports
+from tests.processes import COMMAND_TIMEOUT
 
 
 def test_reserved_ports_are_not_assigned_as_ephemeral_ports() -> None:
@@ -27,7 +28,10 @@ def test_another_process_does_not_get_a_reserved_port() -> None:
     (port,) = free_ports(1)
     program = f"from lessons import ports; print(ports._reserve({port}))"
     assert (
-        subprocess.check_output([sys.executable, "-c", program], text=True) == "False\n"
+        subprocess.check_output(
+            [sys.executable, "-c", program], text=True, timeout=COMMAND_TIMEOUT
+        )
+        == "False\n"
     )
 
 

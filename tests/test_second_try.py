@@ -1,4 +1,4 @@
-"""Timeouts are retried, but not counterexamples, incomplete runs or mass failures."""
+"""Browser tests are retried, but not other tests, incomplete runs or mass failures."""
 
 from __future__ import annotations
 
@@ -9,6 +9,7 @@ from pathlib import Path
 
 import pytest
 
+from tests.processes import COMMAND_TIMEOUT
 from tests.second_try import MAX_FILES
 from tests.source import ROOT
 
@@ -19,14 +20,13 @@ PLUGINS = [
     "-phypothesispytest",
     "-pconftest",
 ]
-PASSING, TIMEOUT = "def test(): pass", "def test(): raise TimeoutError"
-VIOLATION = (
-    "from tests.second_try import assert_no_violations\n"
-    "def test(): assert_no_violations(['a write is lost'])"
-)
-PROPERTY = (
+PASSING = "def test(): pass"
+BROWSER = "import pytest\n@pytest.fixture\ndef browser(): pass\n"
+TIMEOUT = BROWSER + "def test(browser): raise TimeoutError"
+VIOLATION = "def test(): assert not ['a write is lost']"
+PROPERTY = BROWSER + (
     "from hypothesis import given, strategies\n@given(strategies.booleans())\ndef "
-    "test(it): assert it"
+    "test(browser, it): assert it"
 )
 CASES = {
     "timeout": ([PASSING, TIMEOUT], ["-n1"], "test_1.py\n"),
@@ -62,6 +62,7 @@ def test_only_failures_that_load_may_have_caused_are_retried(
         env={**os.environ, **variables},
         capture_output=True,
         text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.returncode == 1 and " failed" in done.stdout, done
     assert listing.read_text() == listed

@@ -13,6 +13,7 @@ import pytest
 
 from lessons.real import Missing, client
 from lessons.real.binaries import Binary
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT, SRC
 from tests.tiers import is_self_contained, missing_dependency
 
@@ -66,7 +67,12 @@ def outcomes(project: Path, *options: str, **variables: str) -> set[tuple[str, s
         **variables,
     }
     result = subprocess.run(
-        command, cwd=project, env=environment, capture_output=True, text=True
+        command,
+        cwd=project,
+        env=environment,
+        capture_output=True,
+        text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     return set(re.findall(r"^(PASSED|FAILED) \S+::(Cell \d|\w+)", result.stdout, re.M))
 
@@ -120,7 +126,9 @@ def test_pytest_runs_the_first_tier_unless_tests_are_selected(project: Path) -> 
 def test_the_configuration_also_applies_to_a_single_notebook() -> None:
     command = [sys.executable, "-m", "pytest", "--nbval", "--collect-only", "--tier=1"]
     command.append("notebooks/agreement/raft.ipynb")
-    result = subprocess.run(command, cwd=ROOT, capture_output=True, text=True)
+    result = subprocess.run(
+        command, cwd=ROOT, capture_output=True, text=True, timeout=COMMAND_TIMEOUT
+    )
     assert "This was the first tier" in result.stdout, result.stderr
 
 

@@ -179,5 +179,5 @@ class Tiers:
         if self.tier == 1:
             terminalreporter.write_line(
                 "This was the first tier. `make test-extended` runs the second, and "
-                f"retries the {len(self.skipped)} skipped tests with more packages."
+                "those skipped tests that need more packages."
             )

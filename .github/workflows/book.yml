@@ -29,12 +29,10 @@ jobs:
         with:
           python-version: "3.11"
       - run: make test
-        env:
-          RETRY: "1"
       - run: make site
         env:
           BOOK_REPOSITORY: ${{ github.server_url }}/${{ github.repository }}
-      - uses: actions/upload-pages-artifact@v4
+      - uses: actions/upload-pages-artifact@v5
         with:
           path: _build/html
 
@@ -85,6 +83,9 @@ jobs:
           python-version: ${{ matrix.python }}
       - run: python make.py site
       - run: python make.py smoke
+      # Only this job has nothing but requirements.txt. On Windows, the tests need WSL.
+      - if: runner.os == 'Linux'
+        run: .venv/bin/pytest --collect-only -qq
       # The explorer reads the state of coroutines differently on the newest Python.
       - if: matrix.python == '3.15'
         run: .venv/bin/python -m pytest tests/check/test_explore*.py
@@ -104,4 +105,4 @@ jobs:
       url: ${{ steps.deployment.outputs.page_url }}
     steps:
       - id: deployment
-        uses: actions/deploy-pages@v4
+        uses: actions/deploy-pages@v5

@@ -209,8 +209,6 @@ def fault_table(slug: str, suite: FaultSuite | None) -> Iterator[str]:
         rows = [(f"`{name}`", escaped(why)) for name, why in suite.opt_outs.items()]
         yield from table(("Exempt from", "Reason"), rows)
     if suite.volatile:
-        yield f"The suite does not test durability. {escaped(suite.volatile)}"
-    if suite.volatile:
         yield from (
             f"The package promises no durability. {escaped(suite.volatile)}",
             "",

@@ -7,6 +7,7 @@ from pathlib import Path
 import pytest
 import yaml
 
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
 from tools.notebooks.links import BIBLIOGRAPHY, expand
 
@@ -23,7 +24,7 @@ def test_new_citations_and_changed_entries_are_shown(tmp_path: Path) -> None:
     def build_with(file: str, text: str) -> None:
         (tmp_path / file).write_text(text)
         command = [sys.executable, "-m", "sphinx", "-qW", ".", "html"]
-        subprocess.run(command, cwd=tmp_path, check=True)
+        subprocess.run(command, cwd=tmp_path, check=True, timeout=COMMAND_TIMEOUT)
 
     (tmp_path / "conf.py").write_text(CONFIGURATION)
     (tmp_path / "index.rst").write_text(".. bibliography::\n   :all:\n")
@@ -51,7 +52,7 @@ def test_a_citation_without_an_address_leads_to_its_entry(tmp_path: Path) -> Non
         (tmp_path / name).parent.mkdir(parents=True, exist_ok=True)
         (tmp_path / name).write_text(text, "utf8")
     command = [sys.executable, "-m", "sphinx", "-qW", ".", "html"]
-    subprocess.run(command, cwd=tmp_path, check=True)
+    subprocess.run(command, cwd=tmp_path, check=True, timeout=COMMAND_TIMEOUT)
     chapter = (tmp_path / "html/notebooks/part/chapter.html").read_text("utf8")
     assert '"../../book/bibliography.html#cite-nygard07" title="Release It!' in chapter
     entries = (tmp_path / "html/book/bibliography.html").read_text("utf8")

@@ -241,6 +241,8 @@ def test_the_source_of_quiz_and_display_only_cells_is_hidden(source: str) -> Non
     assert cell["metadata"]["jupyter"] == {"source_hidden": True}
     (plain,) = normalise(notebook(code("from lessons.viz import Quiz")))["cells"]
     assert plain["metadata"] == {}
+    (taught,) = normalise(notebook(code(source, tags=["show-input"])))["cells"]
+    assert taught["metadata"] == {"tags": ["show-input"]}
 
 
 def test_a_cell_must_not_contain_the_answer_to_its_question() -> None:

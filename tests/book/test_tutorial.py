@@ -11,6 +11,7 @@ import pytest
 from lessons.check import sweep
 from lessons.lab import Session, do
 from lessons.ports import LOOPBACK, free_ports
+from tests.processes import COMMAND_TIMEOUT, stop_process
 from tools.notebooks.files import TUTORIAL, read, source_of, tags_of
 
 pytestmark = pytest.mark.extended
@@ -87,11 +88,12 @@ def test_serve_accepts_the_readers_module(tmp_path, adapter):
     with subprocess.Popen(command, cwd=tmp_path, stdout=subprocess.PIPE) as server:
         try:
             assert b"chain:CLUSTER is running" in server.stdout.readline()
-            status = subprocess.check_output([LESSONS, "status"], cwd=tmp_path)
+            status = subprocess.check_output(
+                [LESSONS, "status"], cwd=tmp_path, timeout=COMMAND_TIMEOUT
+            )
             assert status.count(b" ChainServer ") == 3
             if adapter:
                 with socket.create_connection((LOOPBACK, port), 60) as connection:
                     assert connection.recv(4, socket.MSG_WAITALL) == b"blue"
         finally:
-            server.terminate()
-            server.communicate()
+            stop_process(server)

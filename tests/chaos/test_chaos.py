@@ -35,7 +35,6 @@ from lessons.net.processes import Processes
 from lessons.sim import Action, Constant, Link, Simulation, Uniform
 from lessons.trace import Faulted, Operation
 from tests.net.local_cluster import Echo, Ping, setups, until
-from tests.second_try import assert_no_violations
 
 NAMES = ("n1", "n2", "n3", "n4", "n5")
 
@@ -77,7 +76,7 @@ def test_the_store_stays_linearizable_under_crashes_pauses_and_partitions(
     outcome = asyncio.run(
         ChaosExperiment(made, clients, record=True).run(script, finish)
     )
-    assert_no_violations(is_linearizable(outcome))
+    assert not list(is_linearizable(outcome))
     assert [*recovers(outcome)] == [*nothing_lost(outcome)] == []
     done = [op for op in outcome.history if op.outcome == "ok"]
     assert len(done) > 100 and {op.client for op in done} == {*clients}
@@ -461,8 +460,8 @@ def test_the_chaos_command_runs_and_checks_an_experiment(
     [
         (["nothing"], "declares no cluster"),
         (
-            ["simulation", "--nodes", "1"],
-            "foundations/simulation has no soak test",
+            ["message_queue"],
+            "has no soak test; choose from: agreement/replicated_kv",
         ),
         (["replicated_kv", "--seconds", "-1"], "until is -1.0"),
         (["replicated_kv", "--nodes", "0"], "number of nodes is 0"),

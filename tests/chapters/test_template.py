@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from make import SHARED_TESTS
+from tests.processes import COMMAND_TIMEOUT
 from tools.chapter import __main__ as generator
 from tools.notebooks.files import ROOT
 
@@ -53,6 +54,7 @@ def test_a_generated_chapter_passes_the_checks_of_a_chapter(tmp_path: Path) -> N
             env=environment,
             capture_output=True,
             text=True,
+            timeout=COMMAND_TIMEOUT,
         )
         assert done.returncode == 0, done.stdout + done.stderr
 

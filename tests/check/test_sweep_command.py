@@ -8,12 +8,14 @@ import shlex
 import signal
 import subprocess
 import sys
+from contextlib import ExitStack
 from functools import partial
 
 import pytest
 
 from lessons.check.sweeps.registry import UnknownWorld, find, find_one
 from lessons.cli import main
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT, SRC
 
 BALL = "tests.check.sweep_worlds:ball"
@@ -156,17 +158,21 @@ def test_sweep_exits_with_130_on_ctrl_c(engine: str) -> None:
         "--engine",
         engine,
     ]
-    with subprocess.Popen(
-        [sys.executable, "-m", "lessons", "sweep", BALL, *options],
-        cwd=ROOT,
-        env=ENVIRONMENT,
-        stdout=subprocess.PIPE,
-        stderr=subprocess.PIPE,
-        start_new_session=True,
-        preexec_fn=partial(
-            signal.signal, signal.SIGINT, signal.SIG_DFL
-        ),  # background jobs ignore SIGINT
-    ) as process:
+    with (
+        subprocess.Popen(
+            [sys.executable, "-m", "lessons", "sweep", BALL, *options],
+            cwd=ROOT,
+            env=ENVIRONMENT,
+            stdout=subprocess.PIPE,
+            stderr=subprocess.PIPE,
+            start_new_session=True,
+            preexec_fn=partial(
+                signal.signal, signal.SIGINT, signal.SIG_DFL
+            ),  # background jobs ignore SIGINT
+        ) as process,
+        ExitStack() as stack,
+    ):
+        stack.callback(process.kill)
         assert process.stderr is not None
         drawn = b""
         while not re.search(rb" [1-9]\d*/1000000 ", drawn):
@@ -236,6 +242,7 @@ def test_the_printed_replay_command_reproduces_the_failure(
         capture_output=True,
         text=True,
         check=False,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.returncode == 1
     assert done.stdout.strip() in told and done.stdout.startswith("Fair is broken: ")

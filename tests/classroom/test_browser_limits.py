@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+from tests.processes import COMMAND_TIMEOUT
+
 PROGRAM = """
 import sys
 from IPython.core.interactiveshell import InteractiveShell
@@ -29,7 +31,10 @@ def test_unsupported_cells_are_skipped_but_mistakes_are_reported(
 ) -> None:
     environment = {**os.environ, "IPYTHONDIR": str(tmp_path)}
     output = subprocess.check_output(
-        [sys.executable, "-c", PROGRAM], text=True, env=environment
+        [sys.executable, "-c", PROGRAM],
+        text=True,
+        env=environment,
+        timeout=COMMAND_TIMEOUT,
     )
     assert [line for line in output.splitlines() if ":" in line] == [
         "Skipped: this cell needs numpy, which Python in a browser does not have.",

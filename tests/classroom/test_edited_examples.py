@@ -25,6 +25,7 @@ from lessons.trace import Trace
 from lessons.viz import Diagram, Mark, compare, play, table
 from lessons.viz.draw import Chip, Figure, Scene
 from tests.edits import edited
+from tests.processes import COMMAND_TIMEOUT
 from tests.test_architecture import BUILT_ON_MINIMAL
 
 RAFT = "agreement/raft"
@@ -221,7 +222,9 @@ def test_ipython_explains_the_exception_but_the_cell_still_fails(
         f"sources = {[*sources, CASE + 'case.run()']!r}\n"
         "print([InteractiveShell.instance().run_cell(s).success for s in sources])"
     )
-    output = subprocess.check_output([sys.executable, "-c", program], text=True)
+    output = subprocess.check_output(
+        [sys.executable, "-c", program], text=True, timeout=COMMAND_TIMEOUT
+    )
     assert "SyntaxError" in output
     assert "cannot continue, because the edited listing raised" in output
     assert output.endswith("[True, False, True, False]\n")

@@ -26,6 +26,7 @@ from lessons.classroom.exercise import files, read, source_for_readers
 from lessons.classroom.handout import grade, handout, starter_code
 from lessons.cli import main
 from tests import teaching_guide
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
 
 pytestmark = pytest.mark.extended
@@ -112,7 +113,8 @@ def nbgrader(*arguments: str, cwd: Path = Path(), status: int = 0) -> None:
         patch.chdir(cwd)
         patch.setattr(sys, "argv", ["nbgrader", *arguments])
         child.start()
-    child.join()
+    child.join(COMMAND_TIMEOUT)
+    child.kill()
     assert child.exitcode == status, arguments
 
 

@@ -13,6 +13,7 @@ from typing import Any
 import pytest
 
 from lessons.lab import Command, ask
+from tests.processes import COMMAND_TIMEOUT
 
 PROGRAM = """
 import json, sys
@@ -72,7 +73,10 @@ def test_an_edit_changes_the_run_and_an_error_shows_its_line(
 ) -> None:
     case = [name, section, old, [new, f"{old} | misspelt"], command.to_json()]
     output = subprocess.check_output(
-        [sys.executable, "-c", PROGRAM], input=json.dumps(case), text=True
+        [sys.executable, "-c", PROGRAM],
+        input=json.dumps(case),
+        text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     displays: list[dict[str, Any]] = json.loads(output)
     original, edited, switched, back, broken, escaped, _, restored = displays

@@ -41,7 +41,6 @@ from lessons.net.processes import (
 )
 from lessons.node import Client, Node
 from tests.net.local_cluster import until
-from tests.second_try import assert_no_violations
 from tests.serving import wait_until
 
 
@@ -248,7 +247,7 @@ def test_the_store_loses_no_writes_and_its_history_is_linearizable(
 
     asyncio.run(run())
     outcome = Outcome(recorder.history(), 0.0, ())
-    assert_no_violations(is_linearizable(outcome))
+    assert not list(is_linearizable(outcome))
     assert [*nothing_lost(outcome)] == []
 
 

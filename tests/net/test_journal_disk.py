@@ -22,6 +22,7 @@ from lessons.net.journal import NAME
 from lessons.net.journal_disk import JournalDisk
 from lessons.net.message_registry import MessageRegistry
 from lessons.node import DiskFull, message
+from tests.processes import COMMAND_TIMEOUT
 
 
 @message
@@ -405,7 +406,10 @@ def test_a_full_disk_can_be_reopened_and_deleting_keys_frees_space(
     tmp_path: Path,
 ) -> None:
     done = subprocess.run(
-        [sys.executable, "-c", FULL, str(tmp_path)], capture_output=True, text=True
+        [sys.executable, "-c", FULL, str(tmp_path)],
+        capture_output=True,
+        text=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.stdout.split(maxsplit=1)[1:] == ["2 ['again']\n"], done.stderr
 

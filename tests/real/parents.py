@@ -8,6 +8,7 @@ import sys
 import time
 from collections.abc import Iterator
 from contextlib import contextmanager
+from itertools import takewhile
 from pathlib import Path
 
 from lessons.real import eventually
@@ -42,7 +43,7 @@ def parent(
     ) as process:
         assert process.stdout is not None
         try:
-            yield process, list(iter(process.stdout.readline, "*\n"))
+            yield process, list(takewhile(lambda line: line != "*\n", process.stdout))
         finally:
             process.kill()
 

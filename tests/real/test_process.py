@@ -11,6 +11,7 @@ from pathlib import Path
 import pytest
 
 from lessons.real import PortTaken, Process, ServerFailed
+from tests.processes import COMMAND_TIMEOUT
 from tests.real.parents import STUBBORN
 
 ProcessFactory = Callable[..., Process]
@@ -175,5 +176,7 @@ def test_root_privileges_are_dropped(tmp_path: Path) -> None:
     assert "0" not in server.output.split()
     assert (
         server.output.split()[0]
-        == subprocess.check_output(["id", "-u", "nobody"], text=True).strip()
+        == subprocess.check_output(
+            ["id", "-u", "nobody"], text=True, timeout=COMMAND_TIMEOUT
+        ).strip()
     )

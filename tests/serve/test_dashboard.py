@@ -11,6 +11,8 @@ from typing import TYPE_CHECKING
 import httpx
 import pytest
 
+pytest.importorskip("starlette")
+
 from lessons.agreement.raft import ProposalResult
 from lessons.dashboard.app import ACTION_HEADER
 from lessons.net import connect

@@ -16,6 +16,7 @@ import pytest
 
 from lessons.sim.fault_spec import FAULTS
 from lessons.trace import Faulted, Trace, TraceEvent
+from tests.processes import COMMAND_TIMEOUT
 from tests.sim.golden_runs import GOLDEN, GOLDEN_RUNS, golden_output
 from tests.source import ROOT, SRC
 
@@ -79,6 +80,7 @@ def output_in_subprocess(python: str, hash_seed: str) -> str:
         capture_output=True,
         encoding="utf8",
         check=False,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.returncode == 0, done.stderr[-1500:]
     return done.stdout
@@ -102,7 +104,11 @@ def interpreter(version: str) -> str | None:
 def is_python(command: str, version: str) -> bool:
     try:
         said = subprocess.run(
-            [command, "-V"], capture_output=True, text=True, check=False
+            [command, "-V"],
+            capture_output=True,
+            text=True,
+            check=False,
+            timeout=COMMAND_TIMEOUT,
         )
     except OSError:
         return False

@@ -17,6 +17,7 @@ from lessons.node import Node
 from lessons.sim import Simulation
 from lessons.viz import compare, play, widget
 from lessons.viz.bundle import script
+from tests.processes import COMMAND_TIMEOUT
 from tests.viz.runs import chatter, everything, lost_update, spoken
 
 EVIL = """</script></pre><img src=x onerror="alert(1)"> & ' " <!-- \x00 \ud800"""
@@ -233,7 +234,11 @@ def test_importing_the_pictures_needs_the_standard_library_only() -> None:
         "'ipywidgets');print([name for name in late if name in sys.modules])"
     )
     done = subprocess.run(
-        [sys.executable, "-c", code], capture_output=True, text=True, check=True
+        [sys.executable, "-c", code],
+        capture_output=True,
+        text=True,
+        check=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.stdout.strip() == "[]"
 

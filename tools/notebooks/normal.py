@@ -63,6 +63,8 @@ def _metadata(cell: Cell) -> dict[str, Any]:
         for key in CELL_METADATA_KEYS
         if cell["metadata"].get(key)
     }
+    if "show-input" in kept.get("tags", ()):  # The text teaches the call itself.
+        return kept
     if cell["cell_type"] == "code" and (
         QUESTION.search(source_of(cell)) or is_display_only(source_of(cell))
     ):

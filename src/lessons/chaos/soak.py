@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterable, Mapping, Sequence
 from dataclasses import dataclass
 
 from lessons.chaos.experiment import Outcome
-from lessons.chapters import declaration
+from lessons.chapters import chapters_with_module, declaration
 from lessons.net import NodeServer, UnknownCluster
 from lessons.net.clusters import full_name
 from lessons.node import Client
@@ -32,6 +32,11 @@ class Soak:
     final_checks: Sequence[FinalCheck]
 
 
+def soak_chapters() -> str:
+    """Name the chapters that have a soak test, separated by commas."""
+    return ", ".join(chapters_with_module("cluster.soak"))
+
+
 def find(chapter: str) -> Soak:
     """Return the ``SOAK`` in a chapter's ``study.cluster.soak`` module.
 
@@ -41,7 +46,7 @@ def find(chapter: str) -> Soak:
     name = full_name(chapter)
     found: Soak | None = declaration(name, "cluster.soak", "SOAK")
     if found is None:
-        raise UnknownCluster(f"{name} has no soak test")
+        raise UnknownCluster(f"{name} has no soak test; choose from: {soak_chapters()}")
     return found
 
 

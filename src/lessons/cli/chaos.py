@@ -11,6 +11,7 @@ from typer import Argument, Option
 
 from lessons.chaos.experiment import ChaosExperiment, Outcome, plan
 from lessons.chaos.soak import find as find_soak
+from lessons.chaos.soak import soak_chapters
 from lessons.cli.cluster import Record
 from lessons.cli.console import Exit, echo, usage_errors
 from lessons.cli.supervisor import SETUP_ERRORS
@@ -22,7 +23,9 @@ MAX_VIOLATIONS_SHOWN = 10
 
 
 def chaos(
-    chapter: Annotated[str, Argument(help="A chapter, such as replicated_kv.")],
+    chapter: Annotated[
+        str, Argument(help=f"A chapter with a soak test: {soak_chapters()}.")
+    ],
     seconds: Annotated[float, Option(help="How long to inject faults.")] = 20.0,
     nodes: Annotated[int, Option(help="The number of servers.")] = 5,
     clients: Annotated[int, Option(help="The number of clients.")] = 8,
@@ -37,8 +40,8 @@ def chaos(
 ) -> Exit:
     """Kill, pause and partition a real cluster, and check it."""
     with usage_errors(*SETUP_ERRORS):
-        servers = find_cluster(chapter).servers(nodes)
         soak = find_soak(chapter)
+        servers = find_cluster(chapter).servers(nodes)
         faults = _read_actions(actions) if actions else plan(seed, servers, seconds)
         path = at or Path(mkdtemp(prefix="chaos-")) / "cluster"
         experiment = ChaosExperiment(

@@ -16,7 +16,6 @@ from lessons.net import connect
 from lessons.node import Rejected
 from lessons.ports import LOOPBACK
 from lessons.serve import Endpoint
-from tests.second_try import assert_no_violations
 from tests.serving import (
     DEADLINE,
     MAX_OUTAGE,
@@ -243,9 +242,9 @@ def test_killing_the_leader_loses_no_write(served: Served, client: Any) -> None:
 
     acknowledged, outage = served.crash_under_load(write)
     logged = [int(word) for word in client.get("log").split()]
-    assert_no_violations(
+    assert not [
         f"{n} occurs {logged.count(n)} times"
         for n in acknowledged
         if logged.count(n) != 1
-    )
+    ]
     assert outage < MAX_OUTAGE

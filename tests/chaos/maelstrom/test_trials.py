@@ -23,7 +23,6 @@ from lessons.chaos.maelstrom.histories import operation, transaction
 from lessons.check.isolation import AppendStep, ReadStep, WriteStep
 from lessons.cli import main
 from lessons.net.maelstrom import Envelope
-from tests.second_try import assert_no_violations
 
 BUGGY_NODE = str(Path(__file__).with_name("buggy_node.py"))
 WITH_FAULTS = WorkloadPlan(
@@ -55,7 +54,7 @@ def test_the_books_nodes_pass_each_workload(name: str) -> None:
         20.0,
     ):
         outcome = run_workload(name, replace(WITH_FAULTS, seconds=seconds))
-        assert_no_violations(outcome.failures)
+        assert not list(outcome.failures)
         if sum(exchange.ok for exchange in outcome.exchanges) > 10 and all(
             outcome.messages[fate] for fate in fates
         ):

@@ -14,6 +14,7 @@ from lessons.check.histories import to_json
 from lessons.cli import main
 from lessons.trace import Operation
 from tests.check.consistency.worlds import op
+from tests.processes import COMMAND_TIMEOUT
 
 ETCD = "1 :invoke :write 1\n1 :ok :write 1\n2 :invoke :read nil\n2 :ok :read {}\n"
 KV = (
@@ -220,7 +221,10 @@ def test_non_ascii_names_are_escaped_on_an_ascii_console(tmp_path: Path) -> None
         str(tmp_path / "history"),
     ]
     done = subprocess.run(
-        command, capture_output=True, env={**os.environ, "PYTHONIOENCODING": "ascii"}
+        command,
+        capture_output=True,
+        env={**os.environ, "PYTHONIOENCODING": "ascii"},
+        timeout=COMMAND_TIMEOUT,
     )
     assert (
         done.returncode == 1
@@ -243,7 +247,12 @@ def test_a_closed_output_pipe_exits_quietly_with_141(tmp_path: Path) -> None:
     read, write = os.pipe()
     os.close(read)
     done = subprocess.run(
-        command, stdout=write, stderr=subprocess.PIPE, text=True, check=False
+        command,
+        stdout=write,
+        stderr=subprocess.PIPE,
+        text=True,
+        check=False,
+        timeout=COMMAND_TIMEOUT,
     )
     os.close(write)
     assert (done.returncode, done.stderr) == (141, "")

@@ -20,6 +20,7 @@ from lessons.check.isolation import (
 from lessons.check.isolation.anomalies import CYCLIC, KINDS, NAMES, Anomaly
 from lessons.check.isolation.levels import compatible, level, strongest
 from tests.check.isolation.databases import NoIsolation, Workload
+from tests.processes import COMMAND_TIMEOUT
 
 SKEW = [
     TxnRecord("T1", [ReadStep("x", []), AppendStep("y", 1)]),
@@ -224,6 +225,7 @@ def test_the_text_does_not_depend_on_the_hash_seed() -> None:
             },
             capture_output=True,
             check=True,
+            timeout=COMMAND_TIMEOUT,
         ).stdout
         for seed in ("1", "2")
     }

@@ -84,7 +84,7 @@ def test_new_leader_respects_the_rate_limit() -> None:
         SHOP, min_replicas=0, down=ScalingRules((ScalingRateLimit(6, instances=1),))
     )
     sim = shop(events="1.2 alice load 0; 2 crash a1", policy=policy)
-    sim.set_invariants(())  # the bounds are others here
+    sim.set_invariants(())  # This policy has different bounds.
     assert counts(sim, 2.0, 6.0) == [1, 1]
     assert node_of(sim.world, "a2").decisions["shop"].limit == "down"
     assert counts(sim, 8.5) == [0]

@@ -24,6 +24,7 @@ from lessons.partitioning.hash_ring.hashing import (
     positions,
 )
 from tests.partitioning.hash_ring.kinds import MANY, SOME
+from tests.processes import COMMAND_TIMEOUT
 
 # Recorded with Python 3.11. The first value is a prefix of the published BLAKE2b
 # digest of the empty string.
@@ -73,6 +74,7 @@ def test_hashes_do_not_depend_on_the_hash_seed(
         capture_output=True,
         text=True,
         check=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert json.loads(done.stdout) == [
         blake("user:17"),

@@ -15,6 +15,7 @@ from lessons.partitioning.hash_ring import Jump, Modulo, jump, moves
 from lessons.partitioning.hash_ring.hashing import MASK_64, mix
 from lessons.partitioning.hash_ring.study.checks.invariants import monotone
 from tests.partitioning.hash_ring.kinds import KEYS, MANY, loads
+from tests.processes import COMMAND_TIMEOUT
 
 # The first five cases also appear in the tests of go-jump, jump-consistent-hash and
 # ClickHouse. All of them match the C code below.
@@ -62,7 +63,9 @@ def test_jump_agrees_with_the_papers_c_code(tmp_path: Path) -> None:
         pytest.skip("no C compiler here: the known values are all there is")
     (tmp_path / "jump.c").write_text(C_PROGRAM)
     subprocess.run(
-        [compiler, "-O1", "-o", tmp_path / "jump", tmp_path / "jump.c"], check=True
+        [compiler, "-O1", "-o", tmp_path / "jump", tmp_path / "jump.c"],
+        check=True,
+        timeout=COMMAND_TIMEOUT,
     )
     cases = [
         (mix(number), 1 + mix(~number & MASK_64) % 10 ** (1 + number % 8))
@@ -70,7 +73,12 @@ def test_jump_agrees_with_the_papers_c_code(tmp_path: Path) -> None:
     ]
     asked = "".join(f"{key} {buckets}\n" for key, buckets in cases)
     done = subprocess.run(
-        [tmp_path / "jump"], input=asked, capture_output=True, text=True, check=True
+        [tmp_path / "jump"],
+        input=asked,
+        capture_output=True,
+        text=True,
+        check=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert [jump(*case) for case in cases] == [
         int(line) for line in done.stdout.split()

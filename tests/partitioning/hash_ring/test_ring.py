@@ -18,6 +18,7 @@ from lessons.partitioning.hash_ring.batch import Batch
 from lessons.partitioning.hash_ring.ring import MAX_TOKENS
 from lessons.partitioning.hash_ring.study.checks.invariants import monotone
 from tests.partitioning.hash_ring.kinds import KEYS, SOME, loads, several
+from tests.processes import COMMAND_TIMEOUT
 
 FOUR = ["ann", "bob", "cyd", "dan"]
 
@@ -151,7 +152,11 @@ def test_batch_lookups_work_without_numpy() -> None:
         "print(''.join(owner[0] for owner in owners))"
     )
     done = subprocess.run(
-        [sys.executable, "-c", program], capture_output=True, text=True, check=True
+        [sys.executable, "-c", program],
+        capture_output=True,
+        text=True,
+        check=True,
+        timeout=COMMAND_TIMEOUT,
     )
     assert done.stdout.strip() == "acdadcaaccdbddaacbccbddcbbbdcaaabcbbdbdb"
 

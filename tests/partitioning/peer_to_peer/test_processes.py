@@ -18,6 +18,7 @@ from lessons.partitioning.peer_to_peer import Peer, PeerOptions, id_of, nearest
 from lessons.partitioning.peer_to_peer.messages import PeerReply, Ping
 from lessons.partitioning.peer_to_peer.study.cluster import CLUSTER
 from lessons.ports import LOOPBACK, free_ports
+from tests.processes import stop_process
 from tests.serving import serving
 
 
@@ -109,7 +110,7 @@ def test_the_command_stores_and_finds_a_value(
     command = [sys.executable, "-m", "lessons", "peer", "--listen", first]
     with ExitStack() as stack:
         process = stack.enter_context(subprocess.Popen(command, stderr=subprocess.PIPE))
-        stack.callback(process.terminate)
+        stack.callback(stop_process, process)
         assert process.stderr is not None and b"starts" in process.stderr.readline()
         join = ["peer", "--bootstrap", first, "--listen"]
         assert main([*join, writer, "--put", "song=la"]) == 0

@@ -24,7 +24,6 @@ from lessons.real import postgres
 from lessons.storage.distributed_sql.serve.wire import frame, int16, int32, string
 from lessons.storage.distributed_sql.study.cluster import ORACLES, SQL_SERVERS
 from tests.effort import LONG, long_only
-from tests.second_try import assert_no_violations
 from tests.serving import (
     MAX_OUTAGE,
     PASSWORD,
@@ -423,8 +422,8 @@ def test_a_crash_under_load_loses_no_commit(
     server = primary_of_first_shard(served) if victim == "primary" else "leader"
     acknowledged, outage = served.crash_under_load(write, server)
     counts = dict(db.execute(f"SELECT id / 4, count(*) FROM {victim}_log GROUP BY 1"))
-    assert_no_violations(f"{n} is lost" for n in acknowledged if n not in counts)
-    assert_no_violations(f"{n} is incomplete" for n in counts if counts[n] != 4)
+    assert not [f"{n} is lost" for n in acknowledged if n not in counts]
+    assert not [f"{n} is incomplete" for n in counts if counts[n] != 4]
     assert outage < MAX_OUTAGE
 
 
@@ -463,11 +462,11 @@ def test_histories_stay_serializable_when_sql_servers_are_killed(
         _, outage = served.crash_under_load(write, server)
         assert outage < 2 * MAX_OUTAGE
     verdict = check_isolation(history, "real-time")
-    assert_no_violations(map(str, verdict.against("strict serializable")))
+    assert not list(map(str, verdict.against("strict serializable")))
     with psycopg.connect(url(served)) as connection:
         logs = connection.execute("SELECT log FROM lists FOR UPDATE").fetchall()
     copies = Counter(number for (log,) in logs for number in log.split())
-    assert_no_violations(f"{n} is incomplete" for n in copies if copies[n] != 2)
+    assert not [f"{n} is incomplete" for n in copies if copies[n] != 2]
 
 
 def test_a_restart_of_the_sql_server_ends_its_sessions(served: Served, db: Any) -> None:

@@ -17,7 +17,6 @@ from starlette.requests import Request as ServerRequest
 
 from lessons.storage.object_store import ObjectError
 from lessons.storage.object_store.serve.signature import authenticate
-from tests.second_try import assert_no_violations
 from tests.serving import (
     DEADLINE,
     MAX_OUTAGE,
@@ -348,10 +347,8 @@ def test_killing_the_leader_loses_no_object(
         .paginate(Bucket=bucket)
         .search("Contents")
     }
-    assert_no_violations(f"{n} is lost" for n in acknowledged - stored)
-    assert_no_violations(
-        f"{n} differs" for n in stored if read(s3, bucket, str(n)) != b"%d" % n
-    )
+    assert not [f"{n} is lost" for n in acknowledged - stored]
+    assert not [f"{n} differs" for n in stored if read(s3, bucket, str(n)) != b"%d" % n]
     assert outage < MAX_OUTAGE
 
 

@@ -17,6 +17,7 @@ from urllib3.util import Retry
 from lessons.classroom.exercise import find
 from lessons.ports import free_ports
 from tests.lab.browser.visitor import Visitor
+from tests.processes import stop_process
 from tests.source import ROOT
 
 if TYPE_CHECKING:
@@ -77,8 +78,7 @@ def jupyterlab(folder: Path, arguments: Sequence[str]) -> Iterator[str]:
         urllib3.PoolManager().request("GET", f"{address}/api", retries=retries)
         yield address
     finally:
-        server.terminate()
-        server.wait()
+        stop_process(server, grace=10)  # It hangs if it is still serving a file.
 
 
 class Student:

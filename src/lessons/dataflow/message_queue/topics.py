@@ -119,7 +119,7 @@ def topic_of(record: Record) -> Topic:
 def place_replicas(
     settings: TopicSettings, brokers: Iterable[str], others: Iterable[Topic]
 ) -> tuple[PartitionState, ...]:
-    """Part a new topic's replicas and leaders on the least loaded brokers."""
+    """Place a new topic's replicas and leaders on the least loaded brokers."""
     before = [state for topic in others for state in topic.partitions]
     replicas = Counter(name for state in before for name in state.replicas)
     leads = Counter(state.leader for state in before)

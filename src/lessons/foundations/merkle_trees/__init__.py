@@ -19,6 +19,8 @@ A tree over a key-value store finds the keys on which two replicas differ:
 ...
 >>> asyncio.run(remote_difference(local, ask))
 frozenset({'user:17'})
+
+In a notebook, write ``await remote_difference(local, ask)`` instead.
 """
 
 from lessons.foundations.merkle_trees.anti_entropy import AntiEntropyStore

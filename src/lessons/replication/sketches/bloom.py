@@ -19,6 +19,8 @@ MASKS = (128, 64, 32, 16, 8, 4, 2, 1)
 class BloomFilter(Sketch, Lattice):
     """A set that may report false positives, but never false negatives.
 
+    ``item in filter`` tests membership.
+
     Args:
         capacity: The number of distinct items that it is sized for.
         error: The false positive rate at that capacity.
@@ -87,12 +89,10 @@ class BloomFilter(Sketch, Lattice):
     # Items
 
     def add(self, item: Key) -> bool:
-        """Add an item, and return whether it was definitely new.
-
-        This is ``_set(positions(item))``, inlined for speed.
-        """
+        """Add an item, and return whether it was definitely new."""
         if self.hashes > PROBES_PER_HASH:
             return self._set(self.positions(item))
+        # The rest is the same call, inlined for speed.
         bits = self.bits
         size = self.size
         number = self.hash(item)
@@ -140,7 +140,7 @@ class BloomFilter(Sketch, Lattice):
 
     def has(self, position: int) -> bool:
         """Return whether a bit is set. Raise ValueError for an invalid position."""
-        checked_int("place", position, 0, self.size - 1)
+        checked_int("position", position, 0, self.size - 1)
         return bool(self.bits[position >> 3] & MASKS[position & 7])
 
     # Occupancy
