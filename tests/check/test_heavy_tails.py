@@ -58,7 +58,7 @@ def test_only_an_asynchronous_sweep_has_messages_that_are_far_too_late() -> None
     timely = Sweep(build, 3.0, InOrder)
     assert sweep(timely, SEEDS).holds
     failure = sweep(replace(timely, asynchronous=True), SEEDS).first
-    assert failure.invariant == "InOrder"
+    assert failure and failure.invariant == "InOrder"
     assert judge(failure.case.with_explicit_faults()).finding == failure.finding
 
 

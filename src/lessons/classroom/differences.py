@@ -7,6 +7,7 @@ import inspect
 import re
 import sys
 from collections.abc import Iterator
+from itertools import takewhile
 from typing import Any
 
 from lessons.chapters import is_listing
@@ -37,6 +38,26 @@ def line_diff(before: str, after: str) -> str:
         else:
             lines += [" " + line for line in added]
     return "\n".join(line.rstrip() for line in lines)
+
+
+def short_diff(before: str, after: str, context: int = 2) -> str:
+    """Return the changed lines of a module, with their context and function's name."""
+    lines = line_diff(before, after).splitlines()
+    kept: set[int] = set()
+    heading = 0
+    for number, line in enumerate(lines):
+        if re.match(r".(\w| {4}(async )?def )", line):
+            heading = number
+        if line.startswith(("+", "-")) and line[1:]:
+            kept |= {heading, *range(max(heading, number - context), number + 1)}
+            following = lines[number + 1 : number + 1 + context]
+            kept |= {n for n, _ in enumerate(takewhile(bool, following), number + 1)}
+    shown: list[str] = []
+    for number in sorted(kept):
+        if shown and number - 1 not in kept:
+            shown.append("         ...")
+        shown.append(lines[number])
+    return "\n".join(shown)
 
 
 def _statements(source: str) -> Iterator[str]:

@@ -5,24 +5,39 @@ from __future__ import annotations
 import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
-from contextlib import contextmanager
-from dataclasses import dataclass, replace
+from contextlib import contextmanager, redirect_stdout, suppress
+from dataclasses import dataclass
+from io import StringIO
 from typing import Any, get_args
 
 from lessons.chapters import ASSEMBLY, chapters, full_name, listing_module
-from lessons.classroom.edit_search import Outcome, Problem, Search, untested
-from lessons.classroom.editing import edited_sections
+from lessons.classroom.differences import short_diff
+from lessons.classroom.edit_search import (
+    NOT_REPEATABLE,
+    Outcome,
+    Problem,
+    Search,
+    untested,
+)
+from lessons.classroom.editing import edited_sections, versions
+from lessons.classroom.explanation.explain import (
+    Explanation,
+    explain_input,
+    explain_run,
+)
+from lessons.classroom.explanation.player import BOOKS, YOURS, play_both
 from lessons.classroom.report import Displayable
+from lessons.classroom.show import framed, highlight
 from lessons.classroom.stopped import MAX_EVENTS, play_until_error
 from lessons.trace import Trace
-from lessons.viz import Player, Style, play
+from lessons.viz import Player, Style
 from lessons.viz.alt_text import counted
 from lessons.viz.draw import Scene
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.markdown_html import code
-from lessons.viz.retelling import NOT_TO_BLAME
 
 PROGRESS_SECONDS = 0.2
+MAX_OPEN_DIFF = 12  # Lines. A longer diff is folded.
 NO_EDIT = (
     "No listing has been edited. Change a line of any listing above and run that "
     "listing, then run this cell again."
@@ -43,6 +58,8 @@ class EditReport(Displayable):
         runs: The number of runs without a failure.
         failing_run: The failing run, if there is one to watch.
         traceback: The traceback of an exception, or "".
+        diff: The changes from the book's listing (-) to the reader's (+), or "".
+        explanation: Where the two versions act differently in a violation, if known.
     """
 
     outcome: Outcome
@@ -51,13 +68,17 @@ class EditReport(Displayable):
     runs: int = 0
     failing_run: Player | None = None
     traceback: str = ""
+    diff: str = ""
+    explanation: Explanation | None = None
 
     def __repr__(self) -> str:
         return self.text()
 
     def text(self) -> str:
         """Return the result and the remarks as plain text."""
-        return "\n".join(self.sentences)
+        result, *remarks = self.sentences
+        why = [str(self.explanation)] if self.explanation else []
+        return "\n".join([result, *why, *remarks])
 
     def player(self) -> Player | None:
         """Return the failing run, if there is one to watch."""
@@ -68,6 +89,16 @@ class EditReport(Displayable):
         css = "broken" if self.outcome in ("violated", "raised") else "open"
         result, *remarks = map(code, self.sentences)
         parts = [f'<p class="lesson-verdict {css}">{result}</p>']
+        if self.diff:
+            wrap = framed if self.diff.count("\n") < MAX_OPEN_DIFF else folded
+            legend = "The change: − the book's code; + your code"
+            parts.append(wrap(legend, highlight(self.diff, "diff")))
+        if why := self.explanation:
+            parts.append(
+                f"<p>The two versions act differently here. {code(why.situation)}</p>"
+                f"<ul><li><b>{YOURS}</b> {code(why.yours)}.</li>"
+                f"<li><b>{BOOKS}</b> {code(why.books)}.</li></ul>"
+            )
         parts += [f"<p>{remark}</p>" for remark in remarks]
         if self.traceback:
             parts.append(folded("Traceback", f"<pre>{escape(self.traceback)}</pre>"))
@@ -86,9 +117,10 @@ def check_edit(
     """Search for a run or an input on which the reader's edited listing fails.
 
     This tries the cases that expose the chapter's wrong designs, and then the sweeps in
-    its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property. The
-    same edit gives the same result, unless it reads the real clock or uses the module
-    ``random`` instead of its node's generator.
+    its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property, and
+    shows where the book's code acts differently in that case. The same edit gives the
+    same result, unless it reads the real clock or uses the module ``random`` instead of
+    its node's generator.
 
     >>> check_edit("raft").outcome
     'unedited'
@@ -117,28 +149,51 @@ def check_edit(
     with _progress() as tell:
         search = Search(name, effort, tell)
         search.run()
-    return _report(search, {"": {"style": style, "layout": layout}, **(views or {})})
+        return _report(
+            search, {"": {"style": style, "layout": layout}, **(views or {})}
+        )
 
 
 def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditReport:
     problem = _main_problem(search)
     if problem is None:
         return EditReport("passed", list(_no_failure(search)), runs=search.passed)
+    view = views.get(problem.sweep, views[""])
+    book, why = _compared(search, problem, view.get("style") or Style())
     player = None
     if problem.trace is not None and 0 < len(problem.trace) <= MAX_EVENTS:
-        view = views.get(problem.sweep, views[""])
-        show = play_until_error if problem.traceback else _play_violation
-        player = show(problem.trace, **view)
-    words = [problem.sentence, *_remarks(search, problem)]
+        if problem.traceback:
+            player = play_until_error(problem.trace, **view)
+        else:
+            player = play_both(problem.trace, book, why, **view)
     return EditReport(
-        problem.outcome, words, problem.name, search.passed, player, problem.traceback
+        problem.outcome,
+        [problem.sentence, *_remarks(search, problem)],
+        problem.name,
+        search.passed,
+        player,
+        problem.traceback,
+        short_diff(*versions(search.chapter)),
+        why,
     )
 
 
-def _play_violation(trace: Trace, **view: Any) -> Player:
-    # The default label is the simulation's seed, which need not be that of the sweep.
-    scene = play({"the failing run": trace}, id="your-edit", **view).scene
-    return Player(replace(scene, caption=scene.caption.replace(f" {NOT_TO_BLAME}", "")))
+def _compared(
+    search: Search, problem: Problem, style: Style
+) -> tuple[Trace | None, Explanation | None]:
+    """Return a violation's run on the book's code, and where the edit differs."""
+    book = why = None
+    if problem.outcome != "violated" or NOT_REPEATABLE in problem.sentence:
+        return book, why
+    search.tell("Comparing your code with the book's")
+    # An edit can do anything in a replay, and the verdict stands without one.
+    with redirect_stdout(StringIO()), suppress(Exception, SystemExit):
+        if problem.replay:
+            book = problem.replay.on_book().trace
+            why = explain_run(problem.replay, style)
+        elif problem.trial and (original := search.original(problem)):
+            why = explain_input(search.chapter, problem.trial, original)
+    return (book if book and len(book) <= 2 * MAX_EVENTS else None), why
 
 
 def _main_problem(search: Search) -> Problem | None:

@@ -12,6 +12,7 @@ from contextlib import contextmanager, redirect_stdout
 from dataclasses import dataclass, replace
 from functools import wraps
 from io import StringIO
+from itertools import chain
 from math import ceil
 from types import FrameType
 from typing import Any, Literal
@@ -21,7 +22,8 @@ from lessons.check import Counterexample, PropertyCheck, SimulationCheck, shrink
 from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
 from lessons.check.sweeps.case import Case, Sweep, name_of
 from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
-from lessons.classroom.editing import versions
+from lessons.classroom.editing import original_code, versions
+from lessons.classroom.explanation.replay import Replay
 from lessons.classroom.sections import every_name
 from lessons.classroom.stopped import listing_line
 from lessons.sim import Simulation
@@ -63,6 +65,8 @@ class Problem:
         sweep: The name of the sweep, or "" for a scripted case.
         origin: The case or the seed, in words.
         case: The case to shrink, if there is one.
+        trial: The case or the counterexample in which it occurred.
+        replay: The shrunk case, if the book's code passes it.
     """
 
     outcome: Outcome
@@ -73,6 +77,8 @@ class Problem:
     sweep: str = ""
     origin: str = ""
     case: Case | None = None
+    trial: Case | Counterexample | None = None
+    replay: Replay | None = None
 
     @property
     def events(self) -> int:
@@ -141,11 +147,11 @@ class Search:
     def _scripted(self) -> Iterator[Trial]:
         listing = listing_module(self.chapter)
         cases = declaration(self.chapter, "checks.counterexamples", "COUNTEREXAMPLES")
-        for each in cases or ():
+        for number, each in enumerate(cases or (), 1):
             bases = getattr(each.correct, "__mro__", [each.correct])
             if not each.guaranteed or all(base.__module__ != listing for base in bases):
                 continue
-            origin = f"the test that also catches the wrong design “{each.title}”"
+            origin = f"the chapter's scripted case {number}"
             if isinstance(each.check, SimulationCheck):
                 yield from (("", origin, c) for c in each.check.cases(each.correct))
             else:
@@ -171,7 +177,7 @@ class Search:
                     problem = self._check(trial)
         except (Exception, SystemExit) as error:
             problem = _exception(error_finding(error, None))
-        return problem and replace(problem, sweep=sweep, origin=origin)
+        return problem and replace(problem, sweep=sweep, origin=origin, trial=trial)
 
     def _simulate(self, case: Case) -> Problem | None:
         case = replace(case, sweep=_limited(case.sweep))
@@ -206,15 +212,47 @@ class Search:
         if best.case is None:
             return best
         runs = ceil(SHRINKING_RUNS * SHORT_RUN / max(best.events, SHORT_RUN))
+        original = self.original(best)
+
+        def replay(case: Case, finding: Finding) -> Replay | None:
+            if not isinstance(original, Case):
+                return None
+            return Replay(self.chapter, case, finding, original)
+
+        def spares_the_book(case: Case, finding: Finding) -> bool:
+            same = replay(case, finding)
+            return same is None or same.on_book().finding is None
+
         try:
             with self._watching():
-                small = shrink(best.case, messages=False, max_runs=runs, progress=False)
+                small = shrink(
+                    best.case,
+                    messages=False,
+                    max_runs=runs,
+                    progress=False,
+                    accept=spares_the_book,
+                )
+                failure = small.failure
+                shrunk = replay(failure.case, failure.finding)
+                books = shrunk.on_book().finding if shrunk else None
         except NotReproduced:
             return replace(best, sentence=f"{best.sentence} {NOT_REPEATABLE}")
         except (Exception, SystemExit):  # The edit may fail otherwise in another run.
             return best
-        found = _violation(best.name, small.failure.finding.reason, small.result.trace)
-        return replace(found, sweep=best.sweep, origin=best.origin)
+        if books and books.name == failure.finding.name:
+            return untested("the book's code fails the same run")
+        found = _violation(best.name, failure.finding.reason, small.result.trace)
+        shrunk = None if books else shrunk
+        return replace(best, sentence=found.sentence, trace=found.trace, replay=shrunk)
+
+    def original(self, problem: Problem) -> Case | Counterexample | None:
+        """Return the trial that found a problem, as the unedited chapter has it."""
+        wanted = (problem.origin, getattr(problem.trial, "seed", None))
+        with original_code(self.chapter):
+            for _, origin, trial in chain(self._scripted(), self._random()):
+                if (origin, getattr(trial, "seed", None)) == wanted:
+                    return trial
+        return None
 
     def _check(self, case: Counterexample) -> Problem | None:
         failure = replace(case, naive=case.correct).failure()

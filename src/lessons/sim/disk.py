@@ -209,6 +209,11 @@ class SimDisk(Store):
         """The capacity in bytes set by a fault, or None if the model's applies."""
         return None if self.capacity == self._model.capacity else self.capacity
 
+    @property
+    def needs_sync(self) -> bool:
+        """Whether there is a write for which no sync has even been started."""
+        return any(write.durable_at == inf for write in self._pending)
+
     def contents(self) -> tuple[Any, ...]:
         """Return all the state that determines the disk's future behaviour."""
         pending = tuple(self.in_doubt())

@@ -248,6 +248,8 @@ class Machine:
         """Finish an event: wait for any sync, and then record the changed fields."""
         if self.disk.failure is not None:
             raise self.disk.failure
+        if self.world.after_step is not None:
+            self.world.after_step(self)
         if self.process is not None and self.process.lag:
             self._wait_for_disk(self.process)
         else:

@@ -79,6 +79,8 @@ class World:
         self.halts = True  # whether a violation ends the run
         self.violated: list[InvariantCheck] = []
         self.operations: Iterator[int] = count(1)
+        # Called when a node has handled an event, unless it took the fast path.
+        self.after_step: Callable[[Machine], None] | None = None
 
     def run(self, until: float, limit: int) -> bool:
         """Call ``Kernel.run``, continuing after a disk failure crashes a node."""

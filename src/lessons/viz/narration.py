@@ -108,6 +108,11 @@ class Narrator:
         match event:
             case Faulted(name="limit_disk", args={"capacity": None}):
                 return "has its usual disk space again"
+            case Faulted(name="set_link", args={"latency": latency, "loss": loss}) if (
+                getattr(latency, "spread", 0) >= 1
+            ):
+                losing = f", and to lose {loss:.0%} of all" if loss else ""
+                return f"the network starts to deliver some messages very late{losing}"
             case Faulted(name="set_link") if event.args:
                 return f"the network now has {_settings(event.args)}"
             case Faulted(name="set_link"):

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import re
 from contextlib import suppress
 from dataclasses import replace
 from typing import TYPE_CHECKING
@@ -53,12 +54,24 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
     narrator = Narrator(trace.events, style, {})
     marks = [Mark(0, "The run starts.")]
     for index, event in sorted(places.items()):
-        words = narrator.sentences.get(event.index) or event.sentence()
-        words = words.replace("timer: ", "handles a timer: ")
-        actor = event.node.title() if event.node in PEOPLE else event.node
-        sentence = f"{actor} {words}".strip().removesuffix(".")
+        sentence = in_words(event, narrator.sentences.get(event.index, ""))
         marks.append(Mark(index, f"At {trace[index].time:.3f} s: {sentence}."))
     return marks
+
+
+def actor(node: str) -> str:
+    """Return a node's name as it appears in a sentence."""
+    return node.title() if node in PEOPLE else node
+
+
+def in_words(event: TraceEvent, told: str) -> str:
+    """Give a subject to the narrator's description of an event, which may be ""."""
+    words = (told or event.sentence()).replace("timer: ", "handles a timer: ")
+    node = event.node
+    if request := re.fullmatch(r"ask (\S+): (.+)", words):
+        node = request[1]
+        words = f"starts the operation “{request[2]}”"
+    return f"{actor(node)} {words}".strip().removesuffix(".")
 
 
 def _causes(trace: Trace) -> list[tuple[int, TraceEvent]]:

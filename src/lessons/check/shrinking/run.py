@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.check.shrinking.messages import delivered, is_choice
 from lessons.check.shrinking.repro_command import command_for
-from lessons.check.shrinking.shrinker import OutOfRuns, Shrinker, parameter
+from lessons.check.shrinking.shrinker import Accept, OutOfRuns, Shrinker, parameter
 from lessons.check.sweeps.case import Case, FinalCheck, Seed, Sweep, as_sweep
 from lessons.check.sweeps.progress import bar
 from lessons.check.sweeps.result import Failure, counted
@@ -136,6 +136,7 @@ def shrink(
     messages: bool = True,
     max_runs: int = MAX_RUNS,
     progress: bool | None = None,
+    accept: Accept | None = None,
 ) -> ShrinkResult:
     """Reduce a failing case by delta debugging, while preserving the failure.
 
@@ -149,6 +150,7 @@ def shrink(
             faults disturb the run.
         max_runs: The maximum number of candidates to run.
         progress: Whether to show a progress bar. By default it is shown on a terminal.
+        accept: A further condition on each smaller case and its finding.
 
     Raises:
         NotReproduced: If the case does not fail when it is run again.
@@ -161,7 +163,7 @@ def shrink(
             f"failure is {failure}: running it again would kill this process too"
         )
     with bar(max_runs, progress, "runs") as show:
-        shrinker = Shrinker(case, max_runs, messages, show)
+        shrinker = Shrinker(case, max_runs, messages, show, accept)
         original = shrinker.failure()
         before = Size.of(shrinker.case, shrinker.result)
         minimal = False

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import inspect
 from bisect import bisect_left
-from collections.abc import Iterable, Sequence
+from collections.abc import Callable, Iterable, Sequence
 from dataclasses import replace
 from itertools import chain
 from typing import Any
@@ -20,6 +20,7 @@ from lessons.node import LessonsError
 from lessons.sim import Action
 
 TIME_LIMIT_FACTOR = 2.0  # A candidate may take this many times as long to fail.
+Accept = Callable[[Case, Finding], bool]
 
 
 class NotReproduced(LessonsError):
@@ -39,7 +40,15 @@ class Shrinker:
     candidate must do so too, and messages are never dropped.
     """
 
-    def __init__(self, case: Case, max_runs: int, messages: bool, show: Show) -> None:
+    def __init__(
+        self,
+        case: Case,
+        max_runs: int,
+        messages: bool,
+        show: Show,
+        accept: Accept | None = None,
+    ) -> None:
+        self.accept = accept
         self.max_runs = max_runs
         self.messages = messages
         self.show = show
@@ -88,6 +97,8 @@ class Shrinker:
         self.runs += 1
         result = judge(replace(candidate, until=self.end_of(candidate)))
         same = self.is_same(result)
+        if same and self.accept and result.finding:
+            same = self.accept(candidate, result.finding)
         if same:
             self.case = candidate
             self.result = result

@@ -110,7 +110,7 @@ def accepts(check: Callable[..., None], *args: object, **kwargs: object) -> bool
 def describe(entries: tuple[bytes, ...]) -> str:
     """Format a list of entries briefly."""
     short = [
-        entry.decode() if len(entry) < 9 else f"{entry.hex()[:4]}..."
+        (entry.decode() or "''") if len(entry) < 9 else f"{entry.hex()[:4]}..."
         for entry in entries
     ]
     return f"[{', '.join(short)}]"

@@ -1,0 +1,138 @@
+"""Record calls of a listing's functions, to compare their results for one input."""
+
+from __future__ import annotations
+
+import sys
+from collections.abc import Callable, Container, Iterator
+from contextlib import suppress
+from dataclasses import dataclass
+from dis import opname
+from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE, CO_GENERATOR, getargvalues
+from types import FrameType
+from typing import Any
+
+from lessons.classroom.explanation.steps import Reaction
+from lessons.classroom.explanation.values import Copier, Record
+from lessons.node import render
+from lessons.node.disk import Store
+
+MAX_COPIED = 150_000  # Values, after which a recording ends.
+MAX_RIVALS = 20  # Calls with the same input that are compared.
+WRITES = ("put", "delete", "write", "append", "truncate", "rename", "remove", "sync")
+Tracer = Callable[[FrameType, str, Any], Any]
+
+
+@dataclass(frozen=True)
+class Call:
+    """A function's qualified name, copies of its arguments, and what it did."""
+
+    name: str
+    arguments: dict[str, Any]
+    reaction: Reaction
+
+    @property
+    def input(self) -> tuple[str, str]:
+        """Everything that the call was given, without the names of its parameters."""
+        return self.name, render(list(self.arguments.values()))
+
+
+class CallRecorder:
+    """Records the calls of some functions of a module, in the order of their ends."""
+
+    def __init__(self, module: str, names: Container[str]) -> None:
+        self.module = module
+        self.names = names
+        self.copier = Copier()
+        self.calls: list[Call] = []
+        self.disk: list[str] = []
+
+    def record(self, run: Callable[[], object]) -> list[Call]:
+        """Return the calls that ``run`` makes."""
+        previous = sys.gettrace()
+        sys.settrace(self._enter)
+        try:
+            with suppress(Exception):  # The calls up to an error are still valid.
+                run()
+        finally:
+            sys.settrace(previous)
+        return self.calls
+
+    def _enter(self, frame: FrameType, event: str, _: object) -> Tracer | None:
+        code = frame.f_code
+        if code.co_name in WRITES:
+            self._note_write(frame)
+        is_listed = frame.f_globals.get("__name__") == self.module
+        if not is_listed or code.co_qualname not in self.names:
+            return None
+        if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
+            return None  # Its result depends on more than its arguments.
+        if self.copier.copied > MAX_COPIED:
+            sys.settrace(None)
+            return None
+        frame.f_trace_lines = False
+        return frame.f_trace or self._follower(frame)  # A generator has one already.
+
+    def _note_write(self, frame: FrameType) -> None:
+        disk, *arguments = _arguments(frame).values() or [None]
+        caller = frame.f_back and frame.f_back.f_locals.get("self")
+        if isinstance(disk, Store) and caller is not disk:
+            names = ", ".join(repr(each) for each in arguments if isinstance(each, str))
+            self.disk.append(f"`{frame.f_code.co_name}({names})`")
+
+    def _follower(self, frame: FrameType) -> Tracer:
+        copy = self.copier.copy
+        given = _arguments(frame)
+        arguments = {name: copy(each) for name, each in given.items()}
+        first_write = len(self.disk)
+        yielded: list[Any] = []
+
+        def follow(frame: FrameType, event: str, value: Any) -> Tracer:
+            code = frame.f_code
+            if event != "return":
+                return follow
+            # Python also reports a yield, or an exception, as a return.
+            if not opname[code.co_code[frame.f_lasti]].startswith("RETURN"):
+                yielded.append(copy(value))
+                return follow
+            result = yielded if code.co_flags & CO_GENERATOR else copy(value)
+            after = {name: copy(each) for name, each in given.items()}
+            reaction = Reaction(_variables(arguments), _variables(after))
+            reaction.results.append(result)
+            reaction.operations = self.disk[first_write:]
+            self.calls.append(Call(code.co_qualname, arguments, reaction))
+            return follow
+
+        return follow
+
+
+def _arguments(frame: FrameType) -> dict[str, Any]:
+    found = getargvalues(frame)
+    names = filter(None, [*found.args, found.varargs, found.keywords])
+    return {name: found.locals.get(name) for name in names}
+
+
+def _variables(arguments: dict[str, Any]) -> dict[str, Any]:
+    """Replace the argument ``self`` with its fields."""
+    others = dict(arguments)
+    owner = others.pop("self", None)
+    return others | dict(owner.items if isinstance(owner, Record) else ())
+
+
+def differing_calls(
+    yours: list[Call], books: list[Call]
+) -> Iterator[tuple[Call, Call]]:
+    """Yield the calls with equal inputs and different effects, latest first.
+
+    A check stops at its failing input, so the latest calls are about that input.
+    """
+    known: dict[object, list[Call]] = {}
+    for call in books:
+        known.setdefault(call.input, []).append(call)
+    for index, call in reversed(list(enumerate(yours))):
+        rivals = known.get(call.input, [])[:MAX_RIVALS]
+        if index < len(books) and books[index].input == call.input:
+            rivals = [books[index]]
+        # If the book's own results vary, they depend on something that we did not copy.
+        is_certain = all(each.reaction == rivals[0].reaction for each in rivals)
+        if rivals and is_certain and call.reaction != rivals[0].reaction:
+            yield call, rivals[0]

@@ -1,0 +1,180 @@
+"""A violation comes with a place at which the edit and the book's code differ."""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from functools import partial
+from importlib import import_module
+from typing import Any
+from unittest.mock import patch
+
+import pytest
+
+from lessons.check import Sweep, invariant
+from lessons.classroom import EditReport, check_edit, edit_search
+from lessons.classroom.differences import short_diff
+from lessons.classroom.explanation.steps import Reaction, Send
+from lessons.classroom.explanation.values import Record
+from lessons.classroom.explanation.wording import contrast
+from lessons.node import Node
+from lessons.sim import Constant, DiskModel, Link, Simulation
+from lessons.sim.actions import script
+from lessons.trace import Delivered, Faulted
+from lessons.viz import Style
+from tests.edits import edited, report_on
+
+FORGETS = ("self.save(request.ballot, self.vote)", "pass")
+
+
+def paxos() -> Any:
+    return import_module("lessons.minimal.paxos")
+
+
+class Asking(Node):
+    watched = ("promised",)
+    promised: tuple[int, ...] = ()
+
+    def ask_prepare(self, ballot: int) -> None:
+        self.send("a1", paxos().Prepare(ballot))
+
+    def on_promise(self, sender: str, promise: Any) -> None:
+        self.promised += (promise.ballot,)
+
+    def on_reject(self, sender: str, reject: Any) -> None:
+        pass
+
+
+@invariant("Promises increase.")
+def Increasing(state: Any) -> bool:
+    return list(state["alice"].promised) == sorted(set(state["alice"].promised))
+
+
+def report(
+    old: str, new: str, steps: str, rule: Callable[..., bool] = Increasing
+) -> EditReport:
+    """Test an edited acceptor on one script, with a wording that needs its classes."""
+
+    def build(seed: int) -> Simulation:
+        disk = DiskModel(sync=0.001, keep=0)
+        sim = Simulation(seed, network=Link(Constant(0.01)), disk=disk)
+        sim.set_invariants([rule])
+        sim.add("a1", paxos().Acceptor, learners=())
+        sim.add("alice", Asking)
+        sim.apply(script(steps))
+        return sim
+
+    def label(prepare: Any, message: Any) -> str:
+        return f"ballot {message.ballot}?" if isinstance(message, prepare) else ""
+
+    declared = {"SWEEPS": {"s": Sweep(build, 9.0)}, "LISTING_SWEEPS": {"s": 1}}
+    with (
+        edited("paxos", "Acceptor", old, new),
+        patch.object(edit_search, "declaration", lambda *where: declared.get(where[2])),
+    ):
+        style = Style(label=partial(label, paxos().Prepare))
+        return check_edit("paxos", style=style)
+
+
+def test_the_decisive_step_is_told_marked_and_shown_on_the_books_code() -> None:
+    found = report(
+        "ballot <= self", "ballot < self", "1 alice prepare 3; 2 alice prepare 3"
+    )
+    why = found.explanation
+    assert why and why.event and found.failing_run
+    assert "a1 receives “ballot 3?” from alice" in why.situation
+    assert (
+        "the message has `ballot` = `3`, and a1 has `promised` = `3`" in why.situation
+    )
+    assert "sends `Promise(ballot=3, vote=None)` to Alice" in why.yours
+    assert why.books == "sends `Reject(promised=3)` to Alice"
+    assert "+        if request.ballot < self.promised:" in found.diff
+    scene = found.failing_run.scene
+    yours, books = scene.traces
+    assert yours.violation and not books.violation
+    assert yours[why.event] == [e for e in yours.only(Delivered) if e.node == "a1"][1]
+    for run in (0, 1):
+        (mark,) = [m for m in scene.marks_of(run) if "Your code" in m.text]
+        assert mark.event == why.event
+    _, books_transcript = found.html().split('data-run="1"')
+    assert "ballot 3?" in books_transcript.partition("</pre>")[0]
+
+
+def test_an_earlier_harmless_difference_is_passed_over() -> None:
+    old = "if request.ballot <= self.promised:"
+    new = "self.reply(Reject(0))\n        if request.ballot < self.promised:"
+    why = report(old, new, "1 alice prepare 3; 2 alice prepare 3").explanation
+    assert why and "Promise" in why.yours and why.book_event is None
+
+
+def test_a_missing_sync_is_shown_where_it_is_omitted() -> None:
+    steps = "1 alice prepare 3; 2 crash a1; 3 restart a1; 4 alice prepare 2"
+    why = report("self.disk.sync()", "pass", steps).explanation
+    assert why and "ballot 3?" in why.situation
+    assert why.yours == "leaves a write to its disk unsynced"
+
+
+def test_a_change_outside_any_function_gets_the_first_difference() -> None:
+    old = "    def start("
+    new = f"    promised = property(lambda _: 0, lambda *_: None)\n\n{old}"
+    why = report(old, new, "1 alice prepare 3; 2 alice prepare 2").explanation
+    assert why and "Reject(promised=3)" in why.books
+
+
+@invariant("Ballot 2 is never promised.")
+def NeverTwo(state: Any) -> bool:
+    return 2 not in state["alice"].promised
+
+
+def test_shrinking_keeps_what_the_books_code_needs_in_order_to_pass() -> None:
+    found = report(*FORGETS, "1 alice prepare 3; 2 alice prepare 2", NeverTwo)
+    assert found.failing_run
+    assert [len(run.only(Faulted)) for run in found.failing_run.scene.traces] == [2, 2]
+
+
+def test_a_run_that_the_books_code_fails_too_is_not_blamed_on_the_edit() -> None:
+    found = report(*FORGETS, "2 alice prepare 2", NeverTwo)
+    assert found.outcome == "untested"
+    assert "the book's code fails the same run" in found.text()
+
+
+def test_a_failing_input_gets_both_results() -> None:
+    why = report_on("crdts", "LWWRegister.merge", ", write.writer", "").explanation
+    assert why and "`LWWRegister.merge` is called with" in why.situation
+    assert why.yours.startswith("returns `LWWRegister(value='Dinner'")
+    assert why.books.startswith("returns `LWWRegister(value='Party'")
+
+
+def test_an_empty_entry_does_not_look_like_an_empty_list() -> None:
+    found = report_on("merkle_trees", "leaf_hash", 'b"\\x00" + ', "")
+    assert "[] and [''] have the same root" in found.text()
+
+
+@pytest.mark.parametrize(
+    ("before", "yours", "books", "expected"),
+    [
+        ([1, 2], [1], [1, 2], ("removes `2` from `x`", "does nothing")),
+        ({}, {1: 1, 2: 2}, {1: 1}, ("sets `x[2]` to `2`", "does not set `x[2]`")),
+        ([1], [2, 1], [1, 2], ("inserts `2` at index 0 of `x`", "adds `2` to `x`")),
+        (0, 1, 1, None),
+    ],
+)
+def test_only_what_differs_is_described(
+    before: Any, yours: Any, books: Any, expected: object
+) -> None:
+    one, other = (Reaction({"x": before}, {"x": each}) for each in (yours, books))
+    assert contrast(one, other, Style()) == expected
+
+
+def test_messages_with_the_same_label_are_told_apart() -> None:
+    contents = (Record("Ack", (("index", 4), ("term", term))) for term in (1, 2))
+    one, other = (Reaction({}, {}, [Send("n1", each, None)]) for each in contents)
+    assert contrast(one, other, Style(label=lambda _: "ok")) == (
+        "sends “ok” (with `term` = `1`) to n1",
+        "sends “ok” (with `term` = `2`) to n1",
+    )
+
+
+def test_a_diff_names_its_function_and_omits_distant_lines() -> None:
+    before = "def f():\n" + "".join(f"    step({n})\n" for n in range(9))
+    shown = short_diff(before, before.replace("    step(5)\n", ""), context=1)
+    assert shown.split() == ["def", "f():", "...", "step(4)", "-", "step(5)", "step(6)"]
