@@ -4,8 +4,8 @@ from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
     "Two miners find a block at the same height, a second apart. Which one survives?",
-    ["The earlier one.", "The one with the smaller hash.", "The one extended first."],
-    answer="C",
+    ["The one extended first.", "The earlier one.", "The one with the smaller hash."],
+    answer="A",
     why="Both count for the same work, and nodes receive them in different orders. "
     "The tie ends when one branch gets ahead and the other miners hear of it.",
 )
@@ -19,8 +19,8 @@ PREDICTION_2 = Quiz(
 
 QUESTION_1 = Quiz(
     "Eve has 60% of the hash rate. What can she do to a network of full nodes?",
-    ["Spend Bob's outputs.", "Claim a subsidy of 1,000.", "Reverse her own payment."],
-    answer="C",
+    ["Reverse her own payment.", "Spend Bob's outputs.", "Claim a subsidy of 1,000."],
+    answer="A",
     why="Full nodes reject an invalid block, however much work is built on it.",
 )
 

@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "A configuration server opens the next wave whenever the bake time passes "
     "without a failure report. A bad value freezes each machine that loads it, "
     "including its agent. How far does the value spread?",
-    ["To the canary only.", "To half of the fleet.", "To the whole fleet."],
-    answer="C",
+    ["To the whole fleet.", "To half of the fleet.", "To the canary only."],
+    answer="A",
     why="A frozen machine sends no failure report, so every wave appears to succeed.",
 )
 

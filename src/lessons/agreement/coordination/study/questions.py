@@ -7,10 +7,10 @@ PREDICTION_1 = Quiz(
     "his session expires. What does Carol do?",
     [
         "Nothing, because she is not notified.",
-        "She becomes the leader, because her predecessor is gone.",
         "She lists the queue again and watches c0.",
+        "She becomes the leader, because her predecessor is gone.",
     ],
-    answer="C",
+    answer="B",
     why="A notification only means that the queue has changed. If Carol took it as "
     "permission to lead, she and Alice would both be leaders.",
 )
@@ -19,8 +19,8 @@ PREDICTION_2 = Quiz(
     "Alice changes a setting from v1 to v2, and the leader acknowledges the write. "
     "Alice and Bob then read it at a follower that has not applied the write. Bob has "
     "seen nothing newer than that follower has. Who may be given v1?",
-    ["Both", "Only Alice", "Only Bob", "Neither"],
-    answer="C",
+    ["Only Bob", "Only Alice", "Both", "Neither"],
+    answer="A",
     why="Reads may be stale, and v1 contradicts nothing that Bob has seen. For Alice, "
     "it would violate read-your-writes.",
 )

@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "Carol reads at timestamp 3. Shard s2 has the committed value 100, and a prepared "
     "write of 110 from a transaction that began at 1. What should it do?",
-    ["Return 100", "Return 110", "Wait"],
-    answer="C",
+    ["Wait", "Return 100", "Return 110"],
+    answer="A",
     why="The writer may commit at 2, in which case Carol must see 110. It may also "
     "commit at 4 or abort, in which case she must see 100. The shard cannot yet tell.",
 )

@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "Alice now reads her clock immediately before each write, and sends the write "
     "only if her lease has not expired. Is the document safe?",
-    ["Yes, if her clock is accurate.", "Yes, if she also asks the server.", "No."],
-    answer="C",
+    ["No.", "Yes, if her clock is accurate.", "Yes, if she also asks the server."],
+    answer="A",
     why="She can be paused between the check and the write. Even without a pause, the "
     "network can delay her write until after Bob's. No check at the sender can "
     "control when a message arrives.",

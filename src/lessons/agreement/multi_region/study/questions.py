@@ -19,8 +19,8 @@ QUESTION_1 = Quiz(
     "One ticket is left. Each region sells a ticket if its copy of the sales counter "
     "shows that one is available. Customers ask in east and europe at the same moment. "
     "What happens?",
-    ["One of them is refused.", "Both get a ticket.", "The regions never agree."],
-    answer="B",
+    ["Both get a ticket.", "One of them is refused.", "The regions never agree."],
+    answer="A",
     why="News of the other sale takes 43 ms to arrive. The counters then converge, but "
     "to a total that exceeds the number of tickets.",
 )

@@ -6,11 +6,11 @@ PREDICTION_1 = Quiz(
     "n1 and n3 are both candidates in term 1. n2 votes for n1, restarts, and then "
     "receives n3's request. What happens?",
     [
+        "n2 votes for n3, and term 1 has two leaders.",
         "n2 refuses, because it is already in term 1.",
         "n2 votes for n3, and n1 loses its majority.",
-        "n2 votes for n3, and term 1 has two leaders.",
     ],
-    answer="C",
+    answer="A",
     why="n2 has no record of its first vote, and n1 has already counted it. Each "
     "candidate now has two votes out of three, which violates `ElectionSafety`. "
     "This design is the first one under *Break it*.",

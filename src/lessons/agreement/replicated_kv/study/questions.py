@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "Alice calls cas(owner, None, alice), which succeeds, but the response is lost. "
     "No other client is running. What does this variant answer to her retry?",
-    ["True", "False"],
-    answer="B",
+    ["False", "True"],
+    answer="A",
     why="The owner is no longer None, because of her own first attempt. Alice is told "
     "that she lost, although she owns the task. No single copy of the store could "
     "behave like that, so the table must keep the original result.",

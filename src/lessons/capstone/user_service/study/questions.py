@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "The database can execute 20 queries per second, but 30 are requested. With 3 "
     "connections each, our two instances serve 20 and reject 10. We give each "
     "instance 10 connections. How many requests per second are served now?",
-    ["All 30.", "Still 20.", "None."],
-    answer="C",
+    ["None.", "Still 20.", "All 30."],
+    answer="A",
     why="Twenty queries now queue in the database, so each takes 20 × 50 ms = 1 s. The "
     "gateway gives up after 0.5 s.",
 )

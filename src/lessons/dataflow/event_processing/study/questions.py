@@ -24,8 +24,8 @@ PREDICTION_2 = Quiz(
 QUESTION_1 = Quiz(
     "A sensor reports a temperature ten times per second to a display that sometimes "
     "hangs. Which overflow policy fits?",
-    ["Block", "Reject", "Drop oldest", "Drop newest"],
-    answer="C",
+    ["Block", "Reject", "Drop newest", "Drop oldest"],
+    answer="D",
     why="Only recent values matter, and the sensor can neither wait nor retry.",
 )
 

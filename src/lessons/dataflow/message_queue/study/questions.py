@@ -14,8 +14,8 @@ PREDICTION_2 = Quiz(
     "Suppose that followers also saved their high watermarks. One restarts with A and "
     "B in its log, and a high watermark of 1. Is it safe to discard B, and fetch it "
     "again later?",
-    ["Yes, because B is not committed.", "No, because B may be committed."],
-    answer="B",
+    ["No, because B may be committed.", "Yes, because B is not committed."],
+    answer="A",
     why="A follower's high watermark lags behind the leader's. If the leader crashes "
     "before B is fetched again, this follower may be elected without it.",
 )

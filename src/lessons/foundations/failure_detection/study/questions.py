@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "A group grows from 10 to 1,000 members, each of which still sends one ping per "
     "period. How long does it now take until some member pings one that has crashed?",
-    ["About 100 times as long.", "About 3 times as long.", "About as long as before."],
-    answer="C",
+    ["About as long as before.", "About 3 times as long.", "About 100 times as long."],
+    answer="A",
     why="There are 100 times as many targets, but also 100 times as many probers. If "
     "m members each pick one of m targets, all miss the crashed one with probability "
     "(1 − 1/m)^m, which approaches 1/e ≈ 0.37. The first ping therefore comes after "

@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "Two replicas build trees over sorted lists of the same 1,000 keys. One then adds "
     "a key that sorts before all the others. How many leaf positions now differ?",
-    ["1", "About 10", "All of them"],
-    answer="C",
+    ["All of them", "About 10", "1"],
+    answer="A",
     why="Every key moves one position to the right, so every leaf changes. No subtree "
     "can be skipped, although the replicas differ by a single key.",
 )

@@ -17,8 +17,8 @@ PREDICTION_1 = Quiz(
 PREDICTION_2 = Quiz(
     "A colleague makes the clients send one extra message for monitoring. NoSync now "
     "passes with seed 43. Has the bug gone?",
-    ["Yes, because the run is deterministic.", "No."],
-    answer="B",
+    ["No.", "Yes, because the run is deterministic."],
+    answer="A",
     why="The extra message consumes random numbers, so seed 43 now describes a "
     "different run. The server still does not sync, and other seeds will fail. A seed "
     "reproduces a run only together with the same code, so confirm a fix with a sweep.",
@@ -27,8 +27,8 @@ PREDICTION_2 = Quiz(
 QUESTION_1 = Quiz(
     "A counter stores its total and its table with two separate puts, followed by one "
     "sync. Which invariant can a crash violate?",
-    ["Only NoLostUpdates", "Only AtMostOnce", "Either", "Neither"],
-    answer="C",
+    ["Only NoLostUpdates", "Only AtMostOnce", "Neither", "Either"],
+    answer="D",
     why="A crash before the sync completes can keep either write without the other. If "
     "only the total survives, the retransmission is counted again. If only the table "
     "survives, the retransmission is acknowledged without being counted.",

@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "Suppose that the cloud stores every packet identifier that a device has used. It "
     "acknowledges a PUBLISH with a known identifier, but does not deliver it. Is every "
     "reading now delivered exactly once?",
-    ["Yes.", "No, some are still delivered twice.", "No, some are never delivered."],
-    answer="C",
+    ["Yes.", "No, some are never delivered.", "No, some are still delivered twice."],
+    answer="B",
     why="After a PUBACK, the device is free to use the same identifier for a new "
     "reading, and after 65,535 readings it must reuse one. The cloud would take that "
     "reading for a retransmission.",

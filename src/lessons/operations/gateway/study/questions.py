@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "There are many servers at 99% utilization, so with one random choice the mean "
     "latency is 100 service times. What is it if each request joins the shorter of "
     "two random queues?",
-    ["About 70", "About 50", "About 5"],
-    answer="C",
+    ["About 5", "About 50", "About 70"],
+    answer="A",
     why="It is 5.4. A long queue grows only when both draws find long queues.",
 )
 

@@ -34,8 +34,8 @@ QUESTION_2 = Quiz(
 
 QUESTION_3 = Quiz(
     "Which of these deserves a page?",
-    ["One of 50 replicas restarts.", "3% of logins fail.", "A CPU is 95% busy."],
-    answer="B",
+    ["3% of logins fail.", "One of 50 replicas restarts.", "A CPU is 95% busy."],
+    answer="A",
     why="It is the only one that users are certain to notice. With an SLO of 99.9%, "
     "its burn rate is 30, which exhausts a 30-day budget in one day.",
 )

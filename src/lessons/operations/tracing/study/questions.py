@@ -18,8 +18,8 @@ PREDICTION_1 = Quiz(
 
 PREDICTION_2 = Quiz(
     "The search is the longest call. How much does the request gain if you halve it?",
-    ["30 ms", "15 ms", "Nothing"],
-    answer="C",
+    ["Nothing", "15 ms", "30 ms"],
+    answer="A",
     why="The search runs alongside a sequence of 40 and 45 ms. When it returns, "
     "the front service is still waiting for the orders service.",
 )

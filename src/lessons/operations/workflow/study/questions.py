@@ -25,8 +25,8 @@ QUESTION_1 = Quiz(
 QUESTION_2 = Quiz(
     "Orders have reserved their items and are waiting for the timer. Which change "
     "blocks them?",
-    ["Adding a final step", "Renaming reserve", "Making the timer longer"],
-    answer="B",
+    ["Renaming reserve", "Adding a final step", "Making the timer longer"],
+    answer="A",
     why="Replay compares the kinds and names of the recorded commands. A timer that "
     "has already started keeps its original deadline.",
 )

@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "Ann's bucket 3 holds Pam and Fay, who are both still running. She now receives a "
     "message from Ned, who belongs in the same bucket. Who is left out?",
-    ["The least recently seen one.", "The most distant one.", "Ned."],
-    answer="C",
+    ["Ned.", "The least recently seen one.", "The most distant one."],
+    answer="A",
     why="A cache would evict the least recently seen entry. Kademlia does the "
     "opposite, for two reasons that step 3 explains.",
 )

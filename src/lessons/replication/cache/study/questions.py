@@ -22,8 +22,8 @@ PREDICTION_2 = Quiz(
 PREDICTION_3 = Quiz(
     "A job requests 101 keys in turn, over and over. An LRU cache holds 100 entries. "
     "What is its hit ratio?",
-    ["About 99%", "About 50%", "0%"],
-    answer="C",
+    ["0%", "About 50%", "About 99%"],
+    answer="A",
     why="Each miss evicts the least recently used key, which is the very next one "
     "to be requested.",
 )
@@ -46,8 +46,8 @@ QUESTION_2 = Quiz(
 
 QUESTION_3 = Quiz(
     "Which data is best suited to a write-behind cache?",
-    ["Account balances", "Page-view counters", "Completed orders"],
-    answer="B",
+    ["Page-view counters", "Account balances", "Completed orders"],
+    answer="A",
     why="Counters change often, and losing the last few increments in a crash is "
     "usually acceptable.",
 )

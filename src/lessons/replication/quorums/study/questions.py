@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "The register holds 1. Alice is writing 2, and so far only replica 1 has received "
     "it. Bob reads from replicas 1 and 2. After Bob has finished, Carol reads from "
     "replicas 2 and 3. What do they see?",
-    ["Both see 1.", "Both see 2.", "Bob sees 2 and Carol sees 1."],
-    answer="C",
+    ["Both see 1.", "Bob sees 2 and Carol sees 1.", "Both see 2."],
+    answer="B",
     why="Each reader returns the highest version in its own quorum, and only Bob's "
     "quorum includes replica 1.",
 )

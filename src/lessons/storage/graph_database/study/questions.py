@@ -5,8 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "A large graph is partitioned by hashing. It grows, and we go from 4 shards to 8. "
     "What happens to the fraction of edges that are cut?",
-    ["It falls from 1/4 to 1/8.", "It stays near 1/2.", "It rises from 3/4 to 7/8."],
-    answer="C",
+    ["It rises from 3/4 to 7/8.", "It stays near 1/2.", "It falls from 1/4 to 1/8."],
+    answer="A",
     why="Wherever one end of an edge is, the other end hashes to the same one of k "
     "shards with probability 1/k.",
 )

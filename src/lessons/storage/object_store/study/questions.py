@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "To avoid waiting for slow disks, we could let an upload succeed once four of its "
     "six fragments are on disk. How many disk failures would the object then be "
     "certain to survive?",
-    ["Two, because the code is 4 + 2.", "One.", "None."],
-    answer="C",
+    ["None.", "One.", "Two, because the code is 4 + 2."],
+    answer="A",
     why="The other two fragments may never arrive. The object is readable, but the "
     "failure of any of four disks destroys it, which is worse than keeping one copy. "
     "That is why our upload waits for all six.",

@@ -25,8 +25,8 @@ PREDICTION_2 = Quiz(
 QUESTION_1 = Quiz(
     "The power fails during a commit, after the new segment files have been synced "
     "but before the rename. Which acknowledged writes are lost?",
-    ["Those since the last commit.", "Those since the last refresh.", "None."],
-    answer="C",
+    ["None.", "Those since the last refresh.", "Those since the last commit."],
+    answer="A",
     why="Recovery starts from the old commit point, and the log still holds every "
     "later write.",
 )

@@ -6,12 +6,12 @@ PREDICTION_1 = Quiz(
     "Record 1 is appended and synced. Records 2 and 3 are appended without a sync, "
     "and then the power fails. Which outcome is impossible?",
     [
-        "Only record 1 is intact.",
-        "Records 1 and 3 are intact, but 2 is not.",
         "Records 2 and 3 are intact, but 1 is not.",
+        "Records 1 and 3 are intact, but 2 is not.",
+        "Only record 1 is intact.",
         "All three are intact.",
     ],
-    answer="C",
+    answer="A",
     why="Only record 1 is guaranteed. The other two are kept or lost independently, "
     "so the file can have a hole where record 2 should be.",
 )

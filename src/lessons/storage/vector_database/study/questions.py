@@ -6,8 +6,8 @@ PREDICTION_1 = Quiz(
     "Alice wants the ten nearest documents that she owns, and she owns a random tenth "
     "of the collection. We find the ten nearest documents, and discard those that are "
     "not hers. How many results does she get, on average?",
-    ["10", "5", "1"],
-    answer="C",
+    ["1", "5", "10"],
+    answer="A",
     why="Each of the ten is hers with probability 0.1. With probability 0.9¹⁰, which "
     "is about 35%, she gets no results at all.",
 )
