@@ -104,10 +104,13 @@ class Folder:
         """Run the student's file, which may import other modules from its folder.
 
         Raises:
-            ProjectError: If it raises an exception, lacks one of the classes, forgets
-                an ``await``, bypasses the simulator or imports the book's code.
+            ProjectError: If it is missing, raises an exception, lacks one of the
+                classes, forgets an ``await``, bypasses the simulator or imports the
+                book's code.
         """
         path = self.path.resolve() / SOLUTION
+        if not path.is_file():
+            raise ProjectError(f"This folder has no {SOLUTION}.")
         # The checks recognise messages by class, so the folder's copy must not be used.
         sys.modules["messages"] = import_module(
             f"lessons.projects.{self.name}.messages"

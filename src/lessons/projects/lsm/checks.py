@@ -294,8 +294,13 @@ PROJECT = Project(
         ),
         Stage(
             "A power cut at any moment",
-            [Scenario(power_cuts, END, CORRECT)],
-            seeds=200,
+            [
+                *[Scenario(power_cuts, END, CORRECT)] * 25,
+                # Those runs alone would pass an engine that never flushes or compacts.
+                Scenario(large_gets, END, CHEAP),
+                Scenario(overwrites, END, COMPACT),
+            ],
+            seeds=216,
             rules=[rules.AtomicFileSwitch],
         ),
     ],
