@@ -95,7 +95,7 @@ def test_bad_arguments_write_nothing(
 
 def test_an_existing_handout_is_not_overwritten(course: Path) -> None:
     assert main(WRITE) == 0
-    path = course / "source" / "week1" / "quorums.ipynb"
+    path = course / "source" / "week1" / "quorums_exercises.ipynb"
     nbformat.validate(json.loads(path.read_text()))
     path.write_text("edited")
     assert main(WRITE) == 2
@@ -143,7 +143,10 @@ def write_the_guides_handouts(course: Path) -> None:
     for _, *arguments in teaching_guide.commands("lessons", "handout"):
         assert main(arguments) == 0
     week1 = course / "source" / "week1"
-    assert {path.stem for path in week1.iterdir()} == {"quorums", "raft"}
+    assert {path.stem for path in week1.iterdir()} == {
+        "quorums_exercises",
+        "raft_exercises",
+    }
     shutil.rmtree(week1)
     (course / "source" / "week2").rename(week1)
 
@@ -195,7 +198,7 @@ def test_nbgrader_releases_collects_and_grades_a_handout(course: Path) -> None:
     follow_guide("collect")
     (empty,) = (course / "submitted").iterdir()
     levels = read(next(p for p in files() if p.match("quorums/levels.py")))
-    right = levels.solution_source()
+    right = f"import os\nos.chdir('/')\n{levels.solution_source()}"
     noisy = "import sys\nmaximum = lambda xs: print(xs, file=sys.stderr) or max(xs)"
     submissions = {
         "correct": answered(released, right, noisy),
@@ -265,7 +268,7 @@ def test_disturbed_cells_neither_earn_marks_nor_stop_the_grading(course: Path) -
     configure(course, course)
     write_the_guides_handouts(course)
     follow_guide("generate_assignment")
-    released = (course / "release/week1/quorums.ipynb").read_text()
+    released = (course / "release/week1/quorums_exercises.ipynb").read_text()
     released = released.replace('"check(', '"# check(')  # They would only take time.
     one_point = answered(released, "", "maximum = max")
     expected = dict.fromkeys(["copied", "forged", "retyped", "tagged"], 1)
@@ -273,7 +276,7 @@ def test_disturbed_cells_neither_earn_marks_nor_stop_the_grading(course: Path) -
     for change in expected:
         folder = course / "submitted" / change / "week1"
         folder.mkdir(parents=True)
-        (folder / "quorums.ipynb").write_text(disturbed(one_point, change))
+        (folder / "quorums_exercises.ipynb").write_text(disturbed(one_point, change))
     nbgrader("autograde", "week1", status=1)  # It reports the broken file at the end.
     follow_guide("export")
     rows = csv.DictReader((course / "grades.csv").read_text().splitlines())

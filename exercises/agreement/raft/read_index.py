@@ -151,6 +151,19 @@ def propose_z(sim: Simulation, leader: str, at: float) -> None:
     sim.at(at).ask("alice", "propose", ["z"])
 
 
+def deposed(
+    attempt: type[RaftServer], size: int, commands: list[str], healed: float
+) -> Simulation:
+    """Keep n1 in a minority until ``healed``, while a new leader commits z."""
+    sim = cluster(attempt, size, commands, size)
+    successor = server_names(size)[size // 2]
+    sim.at(0.06).partition(server_names(size // 2))
+    sim.at(0.06).ask(successor, "time_out")
+    propose_z(sim, successor, 0.11)
+    sim.at(healed).heal()
+    return sim
+
+
 def samples(attempt: type[RaftServer], rng: Random) -> Iterator[Callable[[], None]]:
     commands = rng.sample("abcdefghijklmnopqrstuvw", rng.randint(3, 5))
 
@@ -172,11 +185,7 @@ def samples(attempt: type[RaftServer], rng: Random) -> Iterator[Callable[[], Non
         # before, during or after the read.
         for step in range(10):
             healed = round(0.16 + 0.01 * (step + rng.random()), 3)
-            sim = cluster(attempt, 3, commands, 3)
-            sim.at(0.06).isolate("n1")
-            sim.at(0.06).ask("n2", "time_out")
-            propose_z(sim, "n2", 0.11)
-            sim.at(healed).heal()
+            sim = deposed(attempt, 3, commands, healed)
             given = "n2 has committed z in a later term, and n1 has just reconnected"
             expect(sim, healed + 0.002, given, None, [*commands, "z"])
 
@@ -187,11 +196,7 @@ def samples(attempt: type[RaftServer], rng: Random) -> Iterator[Callable[[], Non
         expect(sim, 0.04, given, None, commands)
 
     def one_reply_from_a_later_term_is_enough_to_refuse() -> None:
-        sim = cluster(attempt, 5, commands, 5)
-        sim.at(0.06).partition(["n1", "n2"])
-        sim.at(0.06).ask("n3", "time_out")
-        propose_z(sim, "n3", 0.11)
-        sim.at(0.16).heal()
+        sim = deposed(attempt, 5, commands, 0.16)
         given = "n3 has committed z in a later term, of which n1 and n2 have not heard"
         expect(sim, 0.162, given, None, [*commands, "z"])
 

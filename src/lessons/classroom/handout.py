@@ -6,7 +6,8 @@ import inspect
 import io
 import json
 import re
-from collections.abc import Mapping
+import sys
+from collections.abc import Iterator, Mapping
 from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
@@ -93,13 +94,13 @@ def grade(name: str, attempt: Any, settings: str) -> None:
         name: The exercise, as ``CHAPTER/NAME``.
         attempt: The student's function or class.
         settings: A JSON file with the ``seed`` and the ``private`` directory, relative
-            to the current directory or one above it.
+            to the notebook's directory, the current one, or one above them.
 
     Raises:
         NoPoints: The attempt is unchanged starter code, fails a check, or could not
             be checked.
     """
-    candidates = [folder / settings for folder in (Path.cwd(), *Path.cwd().parents)]
+    candidates = (folder / settings for folder in _enclosing_folders())
     file = next(filter(Path.is_file, candidates), None)
     if file is None:
         raise NoPoints(f"Not graded: the course's directory has no {settings}.")
@@ -115,6 +116,15 @@ def grade(name: str, attempt: Any, settings: str) -> None:
     if problem:
         problem = re.sub(r"(?<=seed)[ =]'?\d+'?", " (hidden)", problem)
         raise NoPoints(problem.replace(private, "private") if private else problem)
+
+
+def _enclosing_folders() -> Iterator[Path]:
+    """Search first from where the kernel started, as an answer may call ``chdir``."""
+    ipython = sys.modules.get("IPython")
+    if ipython and (shell := ipython.get_ipython()):
+        start = Path(shell.starting_dir)
+        yield from (start, *start.parents)
+    yield from (Path.cwd(), *Path.cwd().parents)
 
 
 def _assess_quietly(exercise: Exercise, attempt: Any, seed: int) -> CheckReport:

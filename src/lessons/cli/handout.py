@@ -76,8 +76,9 @@ def _write_notebooks(
     course = assignment.parents[1] if is_in_course else Path.cwd()
     settings = f"grading/{assignment.name}-{token_hex(4)}.json"
     with usage_errors(NoExercise, BadExercise):
+        # With this suffix, nbgrader warns if a student hands in the chapter instead.
         notebooks = {
-            output / f"{name}.ipynb": notebook_for(name, settings, private)
+            output / f"{name}_exercises.ipynb": notebook_for(name, settings, private)
             for name in names
         }
     if private:
