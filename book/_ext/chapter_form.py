@@ -28,7 +28,7 @@ from lessons.classroom.editing import MAGIC
 
 FIRST_SECTIONS = ("Why it exists", "The problem")  # Of a chapter, and a case study.
 DEEPER = "Deeper:"
-EXERCISE = re.compile(r"Exercise \d+: ")
+EXERCISE = re.compile(r"Exercise \d+: |Write it yourself$")
 GLOSSARY = "book/glossary"
 PROJECT = re.compile(r"(?<=\.\./)src/lessons/(projects/\w+)/README\.md(?=[)#])")
 BIBLIOGRAPHY = "book/bibliography"

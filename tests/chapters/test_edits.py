@@ -24,11 +24,9 @@ from lessons.check import sweep
 from lessons.check.sweeps import Case
 from lessons.check.sweeps.verdict import judge
 from lessons.classroom import EditReport
-from lessons.classroom.editing import versions
-from lessons.classroom.sections import selected_text
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
-from tests.edits import edited, report_on, sources, suggestions
+from tests.edits import edited, report_on, sources
 from tests.effort import long_only
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of, tags_of
@@ -81,12 +79,9 @@ def test_an_edit_that_changes_nothing_passes(chapter: str) -> None:
 @pytest.mark.parametrize("letter", "AB")
 @pytest.mark.parametrize("chapter", CORE)
 def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -> None:
-    definition, old, new = dict(zip("AB", suggestions(chapter), strict=True))[letter]
-    assert selected_text(versions(chapter)[0], definition).count(old) == 1
     prose = " ".join(sources(chapter, "markdown"))
     ((safe, answer),) = re.findall(r"(?s)\*\*([AB]) is safe(.*?)</details>", prose)
-    with edited(chapter, definition, old, new):
-        report = run_the_cell(chapter)
+    report = declaration(chapter, "questions", "EDITS").test(letter)
     if letter == safe:
         assert report.outcome == "passed", report
         return

@@ -13,26 +13,33 @@ results of a benchmark. :func:`check_edit` searches for a failure of an edited l
 """
 
 from lessons.classroom.benchmark_results import NotRecorded, recorded
+from lessons.classroom.checking import check
 from lessons.classroom.designs import WrongDesigns, wrong_designs
 from lessons.classroom.edit_report import EditReport, check_edit
 from lessons.classroom.exercise import BadExercise, Exercise, NoExercise
 from lessons.classroom.expect import CheckFailed, expect_call, expect_equal
 from lessons.classroom.jupyter import JupyterOnly
-from lessons.classroom.report import CheckReport, Page, check, solution, task
+from lessons.classroom.listing_function import ListingFunction
+from lessons.classroom.report import CheckReport, Page, solution, task
+from lessons.classroom.sections import Edit
 from lessons.classroom.show import Source, show, show_diff
 from lessons.classroom.stopped import load_ipython_extension
+from lessons.classroom.suggested_edits import SuggestedEdits
 
 __all__ = [
     "BadExercise",
     "CheckFailed",
     "CheckReport",
+    "Edit",
     "EditReport",
     "Exercise",
     "JupyterOnly",
+    "ListingFunction",
     "NoExercise",
     "NotRecorded",
     "Page",
     "Source",
+    "SuggestedEdits",
     "WrongDesigns",
     "check",
     "check_edit",

@@ -151,4 +151,5 @@ def _instructions(code: CodeType) -> list[Any]:
             else step.argval,
         )
         for step in dis.get_instructions(code)
+        if step.opname != "NOP"
     ]

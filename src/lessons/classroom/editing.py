@@ -209,6 +209,35 @@ def original_code(chapter: str) -> Iterator[None]:
         _unedited[chapter] = _swap(chapter, edited)
 
 
+@contextmanager
+def substituted(chapter: str, source: str) -> Iterator[ModuleType]:
+    """Use ``source`` as a chapter's edited listing, and then put everything back.
+
+    The reader's own edits are set aside meanwhile. The notebook's variables do not
+    change, so only imports inside the block see the substitute.
+
+    Yields:
+        The listing's new module.
+    """
+    name = listing_module(chapter)
+    file = str(import_module(name).__file__)
+    cached = linecache.cache.get(file)  # All edited versions share one file name.
+    own_edits = _edits.get(chapter, {})
+    every_line = range(len(_original(chapter).splitlines()))
+    in_use = _swap(chapter, {})
+    try:
+        if not own_edits:
+            _unedited[chapter] = in_use
+        _edits[chapter] = {every_line: source}
+        _execute(name, source)
+        yield sys.modules[name]
+    finally:
+        _edits[chapter] = own_edits
+        _swap(chapter, in_use if own_edits else _unedited.pop(chapter, in_use))
+        if cached:
+            linecache.cache[file] = cached
+
+
 def _swap(chapter: str, modules: Mapping[str, ModuleType]) -> dict[str, ModuleType]:
     """Install other modules for a listing and its users, and return the old ones."""
     package = chapter.replace("/", ".")

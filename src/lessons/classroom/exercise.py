@@ -7,7 +7,7 @@ import os
 import re
 import sys
 from collections.abc import Callable, Iterable, Mapping, Sequence
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from importlib.util import module_from_spec, spec_from_file_location
 from pathlib import Path
 from random import Random
@@ -15,6 +15,7 @@ from types import ModuleType
 from typing import Any
 
 from lessons.classroom import excerpt
+from lessons.classroom.listing_function import ListingFunction
 from lessons.node.errors import LessonsError
 from lessons.resources import data_directory
 
@@ -45,6 +46,9 @@ class Exercise:
     behaviour that it tests, that raises :class:`CheckFailed`. An exercise with fixed
     inputs omits the ``rng`` parameter. ``bugs`` maps the name of each classic mistake
     to an attempt that makes it. The task, hints and failure messages are Markdown.
+
+    In *Write it yourself*, ``function`` is the method of the listing that an attempt
+    replaces. ``subtle_bugs`` pass the checks, and are left to the search that follows.
     """
 
     name: str
@@ -56,6 +60,8 @@ class Exercise:
     solution: Any
     bugs: Mapping[str, Any]
     samples: Callable[..., Iterable[Sample]]
+    function: ListingFunction | None = None
+    subtle_bugs: Mapping[str, Any] = field(default_factory=dict)
 
     @property
     def is_seeded(self) -> bool:
@@ -80,6 +86,8 @@ class Exercise:
 
         It has the stub's name, and includes its imports and helpers.
         """
+        if self.function:
+            return self.function.source()
         module = inspect.getsource(sys.modules[self.solution.__module__])
         code, names = excerpt.with_helpers(module, source_for_readers(self.solution))
         code = excerpt.defined_as(code, self.solution.__name__, self.stub.__name__)
@@ -167,6 +175,8 @@ def read(path: Path) -> Exercise:
         module.solution,
         dict(module.BUGS),
         module.samples,
+        getattr(module, "FUNCTION", None),
+        dict(getattr(module, "SUBTLE_BUGS", {})),
     )
 
 

@@ -68,6 +68,8 @@ def handout(chapter: str, settings: str, private: Path | None = None) -> dict[st
         BadExercise: An exercise is invalid, or two have the same name.
     """
     public = [path for path in files() if path.parent.name == chapter]
+    # The answer to "Write it yourself" is on the chapter's page.
+    public = [path for path in public if not read(path).function]
     own = sorted(private.resolve().glob(f"{chapter}/[!_]*.py")) if private else []
     if not public and not own:
         raise NoExercise(f"there are no exercises for a chapter called {chapter!r}")

@@ -4,11 +4,10 @@ from __future__ import annotations
 
 from abc import ABC, abstractmethod
 from importlib import import_module
-from random import SystemRandom
 from typing import Any
 
 from lessons.chapters import full_name
-from lessons.classroom.attempt import Outcome, assess, is_untouched
+from lessons.classroom.attempt import Outcome
 from lessons.classroom.editing import edited_sections
 from lessons.classroom.exercise import Exercise, find
 from lessons.classroom.show import highlight
@@ -176,42 +175,6 @@ def _word(outcome: Outcome) -> str:
     return "passes" if outcome.failure is None else "fails"
 
 
-def check(
-    name: str, attempt: Any, hint: int = 0, seed: int | None = None
-) -> CheckReport:
-    """Run the checks of an exercise on an attempt.
-
-    An attempt that raises an exception fails the check. The unchanged starter code is
-    reported as "not attempted yet".
-
-    Args:
-        name: The chapter and the exercise, such as ``"simulation/tickets"``.
-        attempt: The reader's function or class.
-        hint: The number of a hint to include in the report, or 0 for none.
-        seed: The seed of the inputs. By default, every call draws new inputs, and a
-            failing report names their seed. An attempt must also pass fixed inputs,
-            which expose the classic mistakes.
-
-    Raises:
-        ValueError: The exercise has no such hint.
-        NoExercise: There is no such exercise.
-    """
-    exercise = find(name)
-    total = len(exercise.hints)
-    if not 0 <= hint <= total:
-        valid = f"1 to {total}" if total > 1 else "1 (there is only one hint)"
-        raise ValueError(f"hint is {hint!r}: it must be {valid}, or 0 for none")
-    notes = [f"Hint {hint} of {total}: {exercise.hints[hint - 1]}"] if hint else []
-    if is_untouched(exercise.stub, attempt):
-        return CheckReport(exercise, [], True, "".join(notes))
-    if seed is None:
-        seed = SystemRandom().randrange(10_000)
-    found = assess(exercise, attempt, seed)
-    if exercise.is_seeded and any(outcome.failure for outcome in found):
-        notes.insert(0, f"To repeat these inputs, pass `seed={seed}` to `check`.")
-    return CheckReport(exercise, found, False, "\n\n".join(notes))
-
-
 class Page(Displayable):
     """Displayable content, returned by :func:`task` and :func:`solution`.
 
@@ -253,11 +216,12 @@ def task(name: str) -> Page:
     stars = "★" * exercise.level + "☆" * (3 - exercise.level)
     effort = f"level {exercise.level} of 3, about {exercise.minutes} minutes"
     _, _, rest = exercise.task.partition("\n")
-    stub = exercise.stub_source()
+    # "Write it yourself" should fit on one screen, and its cell has the same signature.
+    stub = "" if exercise.function else exercise.stub_source()
     html = (
         f'<div class="lesson-task"><p><strong>{phrase(exercise.title)}</strong> '
         f'<span aria-hidden="true">{stars}</span> <small>{effort}</small></p>'
-        f"{prose(rest)}{highlight(stub)}</div>"
+        f"{prose(rest)}{stub and highlight(stub)}</div>"
     )
     return Page(
         f"task {name}", f"{exercise.title} ({effort})\n{rest.rstrip()}\n\n{stub}", html

@@ -5,10 +5,36 @@ from __future__ import annotations
 import ast
 from collections.abc import Iterator, Sequence
 from functools import lru_cache
+from typing import NamedTuple
 
 HEADER = "imports"  # Selects the module's docstring and its imports.
 IMPORTS = ast.Import | ast.ImportFrom
 Function = ast.FunctionDef | ast.AsyncFunctionDef
+
+
+class Edit(NamedTuple):
+    """Replaces the text ``old`` with ``new`` in a definition, such as "Ring.owner"."""
+
+    definition: str
+    old: str
+    new: str
+
+    def applied_to(self, source: str) -> str:
+        """Return the text of a module with this edit.
+
+        Raises:
+            LookupError: The module has no such definition.
+            ValueError: The definition does not contain ``old`` exactly once.
+        """
+        text = selected_text(source, self.definition)
+        if text.count(self.old) != 1:
+            raise ValueError(
+                f"old is {self.old!r}: it must occur exactly once in {self.definition}"
+            )
+        span = select(source, self.definition)
+        lines = source.splitlines()
+        lines[span.start : span.stop] = [text.replace(self.old, self.new)]
+        return "\n".join(lines) + "\n"
 
 
 def select(source: str, selector: str) -> range:

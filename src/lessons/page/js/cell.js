@@ -3,7 +3,7 @@
 import { button, html } from "./dom.js";
 import { editorOf } from "./editor.js";
 import { edits } from "./edits.js";
-import { bringToLife, shown } from "./outputs.js";
+import { allShown, bringToLife } from "./outputs.js";
 import { markSolved } from "./progress.js";
 
 // Features that a cell may need but a browser cannot provide.
@@ -14,7 +14,8 @@ const NEVER_HERE = {
 };
 
 // Outputs that no edit of a listing makes out of date. A lab follows the edits itself.
-const TIMELESS = ".lesson-lab, .lesson-quiz, .lesson-task, .lesson-solution, .output:only-child > .lesson-source";
+const TIMELESS = `.lesson-lab, .lesson-quiz, .lesson-task, .lesson-solution, .lesson-written, [data-suggested],
+  .output:only-child > .lesson-source`;
 
 export class Cell {
   failed = false;
@@ -231,7 +232,7 @@ export class Cell {
   }
 
   showOutputs(outputs) {
-    const parts = outputs.filter(({ text }) => text?.trim() !== "").map((output) => shown(output, this.alt));
+    const parts = allShown(outputs, this.alt);
     const box = html("div", { class: "cell_output lesson-live-output" }, ...parts);
     this.ranWith = this.page.listings.version();
     this.show(parts.length ? box : null);

@@ -1,6 +1,7 @@
-/** The button "Test my edit" of a listing. It runs the chapter's cell that calls check_edit, and shows the result here. */
+/** The buttons that test the reader's edit of a listing, or a suggested edit, and show the result where they stand. */
 
-import { button } from "./dom.js";
+import { button, html } from "./dom.js";
+import { allShown, bringToLife } from "./outputs.js";
 
 const CALL = /\bcheck_edit\("\w+"/;
 const LONGER = 5; // the factor by which each further search is longer
@@ -11,6 +12,47 @@ export function addEditTests(page) {
   for (const cell of page.listings.cells) {
     cell.tester = button("Test my edit", () => testEdit(cell, test, 1), { class: "lesson-cell-test" });
     cell.main.after(cell.tester);
+  }
+  const suggesting = page.cells.find((cell) => cell.stored?.querySelector("[data-suggested]"));
+  if (!suggesting) return;
+  addSuggestionTests(suggesting);
+  document.addEventListener("lessons:cells-changed", () => addSuggestionTests(suggesting)); // it may have run again
+}
+
+function addSuggestionTests(cell) {
+  for (const edit of cell.element.querySelectorAll("[data-suggested]")) {
+    if (edit.querySelector(".lesson-cell-tools")) continue;
+    const letter = edit.dataset.suggested;
+    const tools = html("div", { class: "lesson-cell-tools" });
+    const result = html("div", { class: "lesson-live-output" });
+    tools.append(button(`Test edit ${letter}`, () => testSuggestion(cell, letter, tools, result)));
+    edit.firstElementChild.append(tools);
+    edit.append(result);
+  }
+}
+
+/** Test a suggested edit. Meanwhile, the cell's progress and Stop move to the `tools` under its diff. */
+async function testSuggestion(cell, letter, tools, result) {
+  const { page, status, stop } = cell;
+  const say = (text) => result.replaceChildren(html("p", { class: "lesson-hint", role: "alert" }, text));
+  if (tools.contains(status)) return;
+  if (page.isTesting) return say("Another test is running. Try again when it has finished.");
+  page.isTesting = true;
+  tools.append(status, stop);
+  result.replaceChildren();
+  try {
+    const source = `${cell.original}\nEDITS.test("${letter}")`;
+    const outputs = await cell.request({ cell: cell.number, source, above: [] });
+    result.append(...allShown(outputs, cell.alt));
+    bringToLife(result);
+    const report = result.querySelector("[data-outcome]");
+    if (report) reveal(report, tools);
+  } catch (error) {
+    say(error.message);
+  } finally {
+    page.isTesting = false;
+    cell.say("");
+    cell.reset.before(status, stop);
   }
 }
 
@@ -42,8 +84,12 @@ function showResult(cell, searchLonger) {
     report.lastElementChild.remove(); // how to search longer without this button
     cell.say("Tested.", button("Search longer", searchLonger));
   } else cell.say("Tested.");
-  // Do not pull back a reader who has moved on during the search.
-  const { top, bottom } = cell.status.getBoundingClientRect();
+  reveal(report, cell.status);
+}
+
+/** Move to a report, unless the reader has moved on from the search's `status`. */
+function reveal(report, status) {
+  const { top, bottom } = status.getBoundingClientRect();
   if (bottom < 0 || top > window.innerHeight || document.activeElement.isContentEditable) return;
   report.tabIndex = -1;
   report.focus({ preventScroll: true });

@@ -23,7 +23,7 @@ function problem({ traceback, why }) {
 }
 
 /** One output of nbformat as the book's pages show it. */
-export function shown(output, alt) {
+function shown(output, alt) {
   if (output.output_type === "stream") return pre(output.text, `stream ${output.name}`);
   if (output.output_type === "error") return problem(output);
   const data = output.data;
@@ -41,6 +41,10 @@ export function shown(output, alt) {
     html("img", { alt, src: `data:${kind};${PICTURES[kind]}${content}` }),
   );
 }
+
+/** The elements for a cell's outputs, without a line of progress that has been erased. */
+export const allShown = (outputs, alt) =>
+  outputs.filter(({ text }) => text?.trim() !== "").map((output) => shown(output, alt));
 
 export function bringToLife(box) {
   for (const [figures, mount] of KITS) box.querySelectorAll(figures).forEach((figure) => mount(figure));

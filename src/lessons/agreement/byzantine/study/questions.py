@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.byzantine.study.view import VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -38,4 +40,15 @@ QUESTION_4 = Quiz(
     "v + 1?",
     answer="It could help to decide a request that its report omits.",
     why="The new view could then fill that slot differently.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/byzantine",
+    Edit("Replica.quorum", "(len(self.replicas) + self.f) // 2 + 1", "2 * self.f + 1"),
+    Edit(
+        "Replica.quorum",
+        "(len(self.replicas) + self.f) // 2 + 1",
+        "len(self.replicas) - self.f",
+    ),
+    view=VIEW,
 )

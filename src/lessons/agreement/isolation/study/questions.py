@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.isolation.study.view import VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -34,4 +36,11 @@ QUESTION_3 = Quiz(
     answer="A",
     why="Each holds the row's lock during a commit wait of 2ε = 10 ms. Transactions "
     "on different rows wait in parallel.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/isolation",
+    Edit("Shard.on_prepare", "self.write_conflict(tx)", "False"),
+    Edit("LockingShard.on_lock", "while holders", "if holders"),
+    view=VIEW,
 )

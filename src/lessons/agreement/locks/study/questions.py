@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.locks.study.view import LEASE_VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -44,4 +46,15 @@ QUESTION_3 = Quiz(
     why="A paused holder can continue after another has taken over, and a mail server "
     "does not check tokens. The component that sends the mail would have to reject "
     "duplicates, for example by invoice number.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/locks",
+    Edit(
+        "LockServer.on_release",
+        "self.is_current(request.token)",
+        "self.holder == sender",
+    ),
+    Edit("LockServer.on_release", "self.set_holder(None)", "self.holder = None"),
+    view=LEASE_VIEW,
 )

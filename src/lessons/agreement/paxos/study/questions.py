@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.paxos.study.view import VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -33,4 +35,19 @@ QUESTION_3 = Quiz(
     answer="FLP rules out only a guarantee of termination.",
     why="It says that some execution never decides. A real network rarely keeps up "
     "the necessary timing for long, and Paxos remains safe while it does.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/paxos",
+    Edit(
+        "Proposer.prepare",
+        "self.proposers[(ballot - 1) % len(self.proposers)] != self.name",
+        "False",
+    ),
+    Edit(
+        "Proposer.on_promise",
+        "promise.ballot != self.ballot",
+        "promise.ballot > self.ballot",
+    ),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.raft.study.view import VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -50,4 +52,15 @@ QUESTION_3 = Quiz(
     answer="B",
     why="The remaining server may have an entry from term 3. Until a majority has an "
     "entry from term 4, that server could win an election and overwrite entry 7.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/raft",
+    Edit("RaftServer.replicate", "index : index + 1", "index : index + 2"),
+    Edit(
+        "RaftServer.on_request_vote_response",
+        "vote.term == self.term",
+        "vote.term <= self.term",
+    ),
+    view=VIEW,
 )

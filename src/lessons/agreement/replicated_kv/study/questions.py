@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.replicated_kv.study.minimal_view import CLUSTER_VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -37,4 +39,11 @@ QUESTION_3 = Quiz(
     answer="C",
     why="The new leader continues from the last timestamp in the log. This also gives "
     "the holder a chance to renew the lease, which it could not do during the outage.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/replicated_kv",
+    Edit("KVServer.apply_once", "command.sequence < latest.sequence", "False"),
+    Edit("KVServer.apply_once", "return None", "return latest.result"),
+    view=CLUSTER_VIEW,
 )

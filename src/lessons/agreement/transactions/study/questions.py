@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.agreement.transactions.study.view import VIEW
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -42,4 +44,15 @@ QUESTION_3 = Quiz(
     answer="An outbox.",
     why="There is nothing to vote on or compensate. Indexing by order ID also makes "
     "duplicate messages harmless.",
+)
+
+EDITS = SuggestedEdits(
+    "agreement/transactions",
+    Edit("Coordinator.execute", "all(", "any("),
+    Edit(
+        "Coordinator.execute",
+        "self.broadcast(Decision(tx, ABORTED), to=participants)",
+        "pass",
+    ),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.dataflow.compute.study.view import JOB_VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -33,4 +35,11 @@ QUESTION_3 = Quiz(
     answer="No, but the job may take much longer, or never finish.",
     why="Reports from abandoned attempts are ignored, and repeated map tasks produce "
     "the same partitions. Only progress depends on the timeout.",
+)
+
+EDITS = SuggestedEdits(
+    "dataflow/compute",
+    Edit("Master.check_workers", "self.forget_output(task)", "pass"),
+    Edit("Master.straggler", "overdue and has_input", "overdue"),
+    view=JOB_VIEW,
 )

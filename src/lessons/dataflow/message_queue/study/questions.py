@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.dataflow.message_queue.study.minimal_view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -39,4 +41,15 @@ QUESTION_3 = Quiz(
     "transaction. Can a customer receive two emails?",
     answer="Yes. If the consumer crashes between sending and committing, the order is "
     "processed again, and aborting the transaction cannot recall the first email.",
+)
+
+EDITS = SuggestedEdits(
+    "dataflow/message_queue",
+    Edit(
+        "Broker.propose_isr",
+        "max(self.high_watermark, self.inherited_end)",
+        "self.high_watermark",
+    ),
+    Edit("Broker.follow", "max(self.high_watermark, reply.high_watermark)", "0"),
+    view=VIEW,
 )

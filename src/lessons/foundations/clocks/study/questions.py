@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.foundations.clocks.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -35,4 +37,15 @@ QUESTION_3 = Quiz(
     answer="No, it needs vectors.",
     why="Hybrid timestamps, like Lamport timestamps, also order concurrent events, so "
     "one write would appear to replace the other.",
+)
+
+EDITS = SuggestedEdits(
+    "foundations/clocks",
+    Edit(
+        "LamportClock.receive",
+        "max(self.counter, timestamp)",
+        "self.counter + timestamp",
+    ),
+    Edit("VectorClock.receive", "max(ours, theirs)", "ours + theirs"),
+    view=VIEW,
 )

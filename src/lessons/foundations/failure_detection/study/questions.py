@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.foundations.failure_detection.study.view import TABLES_VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -49,4 +51,13 @@ QUESTION_4 = Quiz(
     answer="That the member is alive.",
     why="This is a gray failure. A probe tests only the code that answers it, so "
     "services also need health checks that exercise their real work.",
+)
+
+EDITS = SuggestedEdits(
+    "foundations/failure_detection",
+    Edit(
+        "SwimNode.apply", "== self.name", '== self.name and update.state == "suspect"'
+    ),
+    Edit("SwimNode.apply", "update.incarnation + 1", "update.incarnation + 100"),
+    view=TABLES_VIEW,
 )

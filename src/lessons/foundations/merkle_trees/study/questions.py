@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.foundations.merkle_trees.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -33,4 +35,11 @@ QUESTION_3 = Quiz(
     answer="The list of keys in the bucket. Use more buckets.",
     why="The descent needs only about 22 hashes, but the bucket has about 1,000 keys. "
     "With 65,536 buckets, there would be 34 hashes and about 15 keys.",
+)
+
+EDITS = SuggestedEdits(
+    "foundations/merkle_trees",
+    Edit("left_size", "return power", "return size // 2"),
+    Edit("node_hash", 'b"\\x01" + left', "left"),
+    view=VIEW,
 )

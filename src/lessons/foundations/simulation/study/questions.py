@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.foundations.simulation.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -48,4 +50,15 @@ QUESTION_3 = Quiz(
     answer="Liveness.",
     why="The total stays correct, but a client whose first Ack is lost retransmits for "
     "ever and never completes its addition.",
+)
+
+EDITS = SuggestedEdits(
+    "foundations/simulation",
+    Edit("CounterClient.__init__", "0.05", "0.005"),
+    Edit(
+        "CounterClient.on_ack",
+        "ack.number > self.acknowledged",
+        "ack.number >= self.acknowledged",
+    ),
+    view=VIEW,
 )

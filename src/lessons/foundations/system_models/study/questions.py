@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.foundations.system_models.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -35,4 +37,19 @@ QUESTION_3 = Quiz(
     "origin falls silent, including any that reach it later from other nodes.",
     why="A crashed origin stays silent, so its updates are eventually relayed. If the "
     "origin is merely slow, the only harm is some unnecessary copies.",
+)
+
+EDITS = SuggestedEdits(
+    "foundations/system_models",
+    Edit(
+        "ReliableBroadcast.receive",
+        "update.origin != self.name",
+        "update.origin == sender != self.name",
+    ),
+    Edit(
+        "BestEffortBroadcast.send_to_peers",
+        "self.peers",
+        "sorted(set(self.peers) - {update.origin})",
+    ),
+    view=VIEW,
 )

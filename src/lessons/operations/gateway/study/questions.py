@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.operations.gateway.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -40,4 +42,11 @@ QUESTION_3 = Quiz(
     answer="At the median, half of all requests would be sent twice.",
     why="Without a budget, 80% utilization would become 120%, and the queues would "
     "grow without limit.",
+)
+
+EDITS = SuggestedEdits(
+    "operations/gateway",
+    Edit("Gateway.forward", "if not tried:", "if True:"),
+    Edit("RetryBudget.deposit", "min(3.0, self.balance + 0.2)", "self.balance + 0.2"),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.operations.service_registry.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -35,4 +37,11 @@ QUESTION_4 = Quiz(
     answer="No.",
     why="The two sides of a partition can have different lists, so both servers could "
     "accept writes. That decision needs consensus and fencing.",
+)
+
+EDITS = SuggestedEdits(
+    "operations/service_registry",
+    Edit("DiscoveryClient.install", "set(self.lookup())", "set(self.instances)"),
+    Edit("Registry.since", "c.revision > watch.revision", "True"),
+    view=VIEW,
 )

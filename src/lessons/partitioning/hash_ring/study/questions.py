@@ -1,5 +1,6 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -35,4 +36,10 @@ QUESTION_3 = Quiz(
     answer="No.",
     why="Virtual nodes balance the number of keys, but this key still has one owner. "
     "Its reads must be spread over replicas or cached nearer to the clients.",
+)
+
+EDITS = SuggestedEdits(
+    "partitioning/hash_ring",
+    Edit("Ring.successor", "self.tokens, position,", "self.tokens, position + 1,"),
+    Edit("Ring.preference_list", "start + step", "start - step"),
 )

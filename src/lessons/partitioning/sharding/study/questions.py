@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.partitioning.sharding.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -33,4 +35,11 @@ QUESTION_3 = Quiz(
     answer="Yes, provided that the configuration manager is reachable.",
     why="It has every acknowledged write, but must first remove the others from the "
     "map. Without that step, it could not tell their crash from its own replacement.",
+)
+
+EDITS = SuggestedEdits(
+    "partitioning/sharding",
+    Edit("Server.store", "record.version >", "record.version >="),
+    Edit("Server.learn", "shard.epoch <=", "shard.epoch <"),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.replication.cache.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -50,4 +52,15 @@ QUESTION_3 = Quiz(
     answer="A",
     why="Counters change often, and losing the last few increments in a crash is "
     "usually acceptable.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/cache",
+    Edit(
+        "CacheNode.on_set",
+        "request.token == self.valid_token(request.key)",
+        "self.valid_token(request.key) is not None",
+    ),
+    Edit("CacheNode.on_set", "del self.leases[request.key]", "pass"),
+    view={**VIEW, "views": {"minimal": {"layout": ["lanes"]}}},
 )

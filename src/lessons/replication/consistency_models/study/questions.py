@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.replication.consistency_models.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -46,4 +48,19 @@ QUESTION_3 = Quiz(
     why="The theorem's availability requires every working node to complete every "
     "request, in every partition. If partitions are rare, or most clients can reach "
     "a majority, uptime can be excellent without that guarantee.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/consistency_models",
+    Edit(
+        "Leader.on_put",
+        "self.broadcast(Append(start, (request,)), self.followers)",
+        "pass",
+    ),
+    Edit(
+        "Replica.on_get",
+        "Result(self.lookup(request.key), len(self.log))",
+        "Result(self.lookup(request.key), request.token)",
+    ),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.replication.crdts.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -39,4 +41,11 @@ QUESTION_3 = Quiz(
     answer="Both increments are lost.",
     why="Her entry reaches 9, and the next merge replaces it with 10. A restored "
     "replica must take a new name.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/crdts",
+    Edit("ORSet.add", "{entry}", "(set() if element in self.value else {entry})"),
+    Edit("ORSet.add", "self.entries", "self.remove(element).entries"),
+    view=VIEW,
 )

@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.replication.quorums.study.view import LOSSY_VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -35,4 +37,11 @@ QUESTION_3 = Quiz(
     answer="No, it can end at 6.",
     why="Both can read 5 before either writes. Each operation is atomic, but a read "
     "followed by a write is not. That would need compare-and-set.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/quorums",
+    Edit("Replica.on_store", "version > self", "version >= self"),
+    Edit("RegisterClient.load_newest", "item.version", "item.counter"),
+    view=LOSSY_VIEW,
 )

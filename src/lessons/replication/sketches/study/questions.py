@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.replication.sketches.study.view import VISITORS_VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -29,4 +31,19 @@ QUESTION_3 = Quiz(
     "4,000 for Alice. What can you conclude?",
     answer="She sent at most 4,000. An overestimate of up to εN = 10,000 is within "
     "the error bound, so she may have sent none at all.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/sketches",
+    Edit(
+        "Server.start",
+        'self.disk.get("incarnation", 0) + 1',
+        "self.rng.getrandbits(48)",
+    ),
+    Edit(
+        "DDSketch.quantile",
+        "2 * self.gamma**bucket / (self.gamma + 1)",
+        "self.gamma ** (bucket - 0.5)",
+    ),
+    view={**VISITORS_VIEW, "views": {"minimal_kinds": {"layout": ["lanes"]}}},
 )

@@ -1,5 +1,6 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -34,4 +35,10 @@ QUESTION_3 = Quiz(
     answer="B",
     why="Each run passes with probability 0.99, and 0.99 to the power of 100 is 0.37. "
     "Replay the shrunk counterexample as well.",
+)
+
+EDITS = SuggestedEdits(
+    "replication/verification",
+    Edit("shrink", "size //= 2", "size //= 3"),
+    Edit("shrink", "len(kept) // 2", "len(kept) // 3"),
 )

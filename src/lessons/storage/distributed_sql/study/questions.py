@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.storage.distributed_sql.study.minimal_view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -32,4 +34,11 @@ QUESTION_3 = Quiz(
     "disk. Can the failure in the opening still happen?",
     answer="Yes. Raft makes the prepared writes durable, but none of its logs has the "
     "outcome. The decision itself must be written to a replicated group.",
+)
+
+EDITS = SuggestedEdits(
+    "storage/distributed_sql",
+    Edit("Transaction.commit", "await self.timestamp()", "self.start"),
+    Edit("Transaction.decide", "self.node.broadcast(outcome, to=others)", "pass"),
+    view=VIEW,
 )

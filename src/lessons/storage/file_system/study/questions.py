@@ -1,5 +1,7 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
+from lessons.storage.file_system.study.view import VIEW
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -44,4 +46,11 @@ QUESTION_3 = Quiz(
     "from when the reply arrived?",
     answer="The reply may be delayed for any length of time, while the master's count "
     "is already running. Only the moment of sending is certain to precede its start.",
+)
+
+EDITS = SuggestedEdits(
+    "storage/file_system",
+    Edit("ChunkServer.on_write", "self.locks[write.chunk.handle]", "Lock()"),
+    Edit("ChunkServer.send_heartbeats", "sent + 0.9", "self.monotonic + 0.9"),
+    view=VIEW,
 )

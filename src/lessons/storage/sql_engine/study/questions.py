@@ -1,5 +1,6 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -37,4 +38,10 @@ QUESTION_3 = Quiz(
     answer="All of them.",
     why="Sorting is a blocking operator. It cannot emit its first row until it has "
     "seen the last row of its input.",
+)
+
+EDITS = SuggestedEdits(
+    "storage/sql_engine",
+    Edit("hash_join", "key is not None", "True"),
+    Edit("join_row", "is True", "is not False"),
 )

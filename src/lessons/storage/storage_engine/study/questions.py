@@ -1,5 +1,6 @@
 """The chapter's questions, kept here so that its notebook does not show the answers."""
 
+from lessons.classroom import Edit, SuggestedEdits
 from lessons.viz import Quiz
 
 PREDICTION_1 = Quiz(
@@ -39,4 +40,10 @@ QUESTION_3 = Quiz(
     answer="Tiered compaction, at the cost of slower reads.",
     why="Tiering writes each entry once per level, but leaves more runs to search. "
     "It wastes little space here, because events are never overwritten.",
+)
+
+EDITS = SuggestedEdits(
+    "storage/storage_engine",
+    Edit("WriteAheadLog.recover", "self.disk.sync()", "pass"),
+    Edit("LsmTree.__init__", "self.remove_unused_files()", "pass"),
 )
