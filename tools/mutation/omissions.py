@@ -53,21 +53,25 @@ def mutants(chapter: str) -> Iterator[Mutant]:
     source, _ = versions(chapter)
     for section, function in functions(source).items():
         for description, code in omissions(function):
-            text = indent(code, " " * function.col_offset)
+            # Without this line, the function itself would raise ForgottenReturn, and
+            # we would learn nothing about the chapter's properties.
+            text = indent(f"{code}\n    return", " " * function.col_offset)
             test = partial(first_problem, chapter, section, text)
             yield Mutant(f"{section} {description}", source, test, SECONDS)
 
 
 def first_problem(chapter: str, section: str, text: str) -> str | None:
-    """Edit a listing, and name the first failure for which the search blames it."""
+    """Edit a listing, and name the first failure that keeps it from passing."""
     try:
         run_listing(f"{chapter} {section}", text, {})
     except Exception as error:  # The listing's own cell shows this.
         return f"refused: {type(error).__name__}"
     search = Search(chapter, 1, tell=lambda progress: None)
     search.run(stop_at_first=True)
-    blamed = (each for each in search.problems if each.outcome != "untested")
-    return next((f"{each.outcome}: {each.name}" for each in blamed), None)
+    failures = (
+        each for each in search.problems if each.sweep or each.outcome != "untested"
+    )
+    return next((f"{each.outcome}: {each.name}" for each in failures), None)
 
 
 def results(

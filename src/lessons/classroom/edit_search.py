@@ -4,7 +4,6 @@ from __future__ import annotations
 
 import ast
 import inspect
-import re
 import sys
 from collections import Counter
 from collections.abc import Callable, Iterator
@@ -22,11 +21,18 @@ from lessons.check import Counterexample, PropertyCheck, SimulationCheck, shrink
 from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
 from lessons.check.sweeps.case import Case, Sweep, name_of
 from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
+from lessons.classroom.blame import listing_line
 from lessons.classroom.editing import original_code, versions
 from lessons.classroom.explanation.replay import Replay
-from lessons.classroom.sections import every_name
-from lessons.classroom.stopped import listing_line
-from lessons.sim import Simulation
+from lessons.classroom.names import name_conflicts
+from lessons.classroom.sections import functions
+from lessons.node.errors import (
+    ForgottenAwait,
+    InvalidWatchedField,
+    MessageMutated,
+    ProtocolUsageError,
+)
+from lessons.sim import EndlessRun, Simulation
 from lessons.trace import Trace
 from lessons.trace.edits import EDITED
 
@@ -44,12 +50,7 @@ NOT_REPEATABLE = (
     "the simulation. For random numbers and the time, use `self.rng` and `self.now`."
 )
 #: Mistakes of a node that the simulator notices only after its handler has returned.
-MISUSES = (
-    "MessageMutated",
-    "InvalidWatchedField",
-    "ProtocolUsageError",
-    "ForgottenAwait",
-)
+MISUSES = (MessageMutated, InvalidWatchedField, ProtocolUsageError, ForgottenAwait)
 
 
 @dataclass(frozen=True)
@@ -103,9 +104,11 @@ class Search:
         self.problems: list[Problem] = []
         self.passed = 0
         self.properties: dict[str, None] = {}
-        original, edited = (dict(_functions(ast.parse(v))) for v in versions(chapter))
+        original, edited = map(functions, versions(chapter))
         self.unreached = {
-            name for name, code in edited.items() if original.get(name) != code
+            name
+            for name, code in edited.items()
+            if name not in original or ast.dump(original[name]) != ast.dump(code)
         }
 
     def run(self, stop_at_first: bool = False) -> None:
@@ -119,10 +122,9 @@ class Search:
             with self._watching():  # Importing the checks runs the listing too.
                 trials = [*self._scripted(), *self._random()]
         except (Exception, SystemExit) as error:
-            self.problems.append(_exception(error_finding(error, None)))
+            self.problems.append(_exception(error))
             return
-        if name := self._renamed():
-            advice = f"the checks use the name `{name}`, so keep that name"
+        if advice := self._name_to_change():
             self.problems.append(untested(advice))
             return
         setbacks: Counter[str] = Counter()
@@ -134,7 +136,7 @@ class Search:
             if problem is None:
                 self.passed += 1
                 continue
-            if stop_at_first and problem.outcome != "untested":
+            if stop_at_first and (sweep or problem.outcome != "untested"):
                 self.problems.append(problem)
                 return
             if problem.outcome == "violated":
@@ -176,7 +178,7 @@ class Search:
                 else:
                     problem = self._check(trial)
         except (Exception, SystemExit) as error:
-            problem = _exception(error_finding(error, None))
+            problem = _exception(error)
         return problem and replace(problem, sweep=sweep, origin=origin, trial=trial)
 
     def _simulate(self, case: Case) -> Problem | None:
@@ -187,8 +189,8 @@ class Search:
             names += map(name_of, case.sweep.checks)
             self.properties |= dict.fromkeys(filter(str.isidentifier, names))
             return None
-        if finding.kind is FindingKind.ERROR:
-            problem = _exception(finding)
+        if result.error is not None:
+            problem = _exception(result.error, result.sim)
             is_shown = problem.outcome == "raised" and result.sim is not None
             return replace(problem, trace=result.trace) if is_shown else problem
         is_final = finding.kind is FindingKind.FINAL_CHECK
@@ -284,33 +286,16 @@ class Search:
         finally:
             sys.settrace(previous)
 
-    def _renamed(self) -> str:
-        """Return a name that the checks use and the reader has replaced, or "".
+    def _name_to_change(self) -> str:
+        """Return advice on a name that the checks cannot work with, or "".
 
-        A check that observes a method by overriding it would silently see nothing, and
-        could then report a false violation.
+        An observer would silently see nothing, or the wrong thing, and could then
+        report a false violation or miss a real one.
         """
-        before, after = map(every_name, versions(self.chapter))
-        if not after - before:
-            return ""
-        study = f"lessons.{self.chapter.replace('/', '.')}.study."
-        modules = [m for name, m in list(sys.modules.items()) if name.startswith(study)]
-        for name in sorted(before - after):
-            use = re.compile(rf"(\.|def ){name}\b")
-            if any(use.search(inspect.getsource(module)) for module in modules):
-                return name
-        return ""
-
-
-def _functions(
-    tree: ast.Module | ast.ClassDef, prefix: str = ""
-) -> Iterator[tuple[str, str]]:
-    """Yield the qualified name and the code of each function and method."""
-    for node in tree.body:
-        if isinstance(node, ast.ClassDef):
-            yield from _functions(node, f"{prefix}{node.name}.")
-        elif isinstance(node, ast.FunctionDef | ast.AsyncFunctionDef):
-            yield prefix + node.name, ast.dump(node)
+        names = name_conflicts(self.chapter, only_checks=True)
+        if names.renamed:
+            return f"the checks use the name `{min(names.renamed)}`, so keep that name"
+        return names.clash
 
 
 def _limited(sweep: Sweep) -> Sweep:
@@ -333,18 +318,19 @@ def _violation(name: str, reason: str, trace: Trace | None) -> Problem:
     return Problem("violated", name, f"{sentence}.", trace=trace)
 
 
-def _exception(finding: Finding) -> Problem:
+def _exception(raised: BaseException, sim: Simulation | None = None) -> Problem:
+    finding = error_finding(raised, sim)
     name = finding.name
     error = f"{name}: {finding.reason}".removesuffix(": ").removesuffix(".")
-    if line := listing_line(finding.traceback):
+    if line := listing_line(raised):
         sentence = f"The edited listing raised an exception {line} ({error})."
         return Problem("raised", name, sentence, finding.traceback)
-    if name == "EndlessRun":
-        busiest = finding.reason.rpartition(": ")[2]
+    if isinstance(raised, EndlessRun):
+        busiest = raised.busiest
         return _stall(finding, "The run ends.", f"it kept repeating events ({busiest})")
-    if name == "TimeoutError":
+    if isinstance(raised, TimeoutError):
         return _stall(finding, "An operation completes.", finding.reason)
-    if name in MISUSES:
+    if type(raised) in MISUSES:
         sentence = f"The simulator stopped a run: {finding.reason.removesuffix('.')}."
         return Problem("raised", name, sentence, finding.traceback)
     return untested(f"a check no longer fits it ({error})", finding.traceback)

@@ -26,7 +26,8 @@ from types import ModuleType
 from typing import Any
 
 from lessons.chapters import full_name, listing_module
-from lessons.classroom.sections import changed_names, defined_names, every_name, select
+from lessons.classroom.returns import guard_returns
+from lessons.classroom.sections import changed_names, defined_names, select
 from lessons.node.awaits import check_awaits
 from lessons.trace.edits import EDITED, rebuilt
 
@@ -176,12 +177,6 @@ def edited_chapters() -> list[str]:
     return [name for name, edits in _edits.items() if edits]
 
 
-def lost_names(chapter: str) -> set[str]:
-    """Return the names that the book's listing defines, and the one in use does not."""
-    before, after = map(every_name, versions(chapter))
-    return before - after
-
-
 def versions(chapter: str) -> tuple[str, str]:
     """Return the source of a chapter's listing: the book's, and the one in use."""
     original = _original(chapter)
@@ -261,7 +256,11 @@ def _swap(chapter: str, modules: Mapping[str, ModuleType]) -> dict[str, ModuleTy
 
 
 def _original(slug: str) -> str:
-    package, _, name = listing_module(slug).rpartition(".")
+    return _on_disk(listing_module(slug))
+
+
+def _on_disk(module: str) -> str:
+    package, _, name = module.rpartition(".")
     folder = import_module(package).__path__[0]
     return Path(folder, f"{name}.py").read_text(encoding="utf8")
 
@@ -307,7 +306,8 @@ def _execute(name: str, source: str) -> None:
     module = ModuleType(name)
     module.__file__ = f"{name.replace('.', '/')}.py{EDITED}"
     rebuilt.add(name)
-    code = compile(source, module.__file__, "exec", dont_inherit=True)
+    tree = guard_returns(source, _on_disk(name), module.__file__)
+    code = compile(tree, module.__file__, "exec", dont_inherit=True)
     lines = source.splitlines(keepends=True)
     linecache.cache[module.__file__] = (len(source), None, lines, module.__file__)
     _install(module)

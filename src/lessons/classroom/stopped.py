@@ -11,24 +11,24 @@ from traceback import format_exception, walk_tb
 from typing import Any
 
 from lessons.chapters import is_listing
+from lessons.classroom.blame import listing_line
 from lessons.classroom.browser_limits import missing_features
 from lessons.classroom.editing import (
     IncompleteEdit,
     UnusableEdit,
     edited_chapters,
-    lost_names,
     missing_name,
     run_listing,
 )
+from lessons.classroom.names import name_conflicts
 from lessons.sim import EndlessRun, Simulation
 from lessons.trace import Trace
-from lessons.trace.edits import EDITED, edited_modules
+from lessons.trace.edits import edited_modules
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.player import Player, play
 
 MAX_EVENTS = 3000  # A longer run takes too long to draw, and to watch.
 UNEXPECTED = "it did not get the result that it relies on"
-FRAME = re.compile(r'File "(.+)", line \d+, in (\S+)\n(?: {4,}(\S.*))?')
 
 
 def load_ipython_extension(shell: Any) -> None:
@@ -42,20 +42,6 @@ def load_ipython_extension(shell: Any) -> None:
     handle_errors(shell, in_browser=sys.platform == "emscripten")
 
 
-def listing_line(traceback: str) -> str:
-    """Describe the line of an edited listing that raised an exception.
-
-    Return "" if the innermost code of the chapter in the traceback is not the listing.
-    """
-    for file, function, line in reversed(FRAME.findall(traceback)):
-        if file.endswith(EDITED):
-            return f"in `{function}`, at `{line.partition('  #')[0]}`"
-        # An observer that calls the method which it overrides only passes errors on.
-        if re.search(r"[/\\]study[/\\]", file) and "super()" not in line:
-            break
-    return ""
-
-
 def explain(error: BaseException) -> tuple[str, Player | None] | None:
     """Return a sentence about a cell's exception, and the run so far if there is one.
 
@@ -65,13 +51,17 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
         return str(error), None
     if not edited_modules() or not isinstance(error, Exception | SystemExit):
         return None
-    line = listing_line("".join(format_exception(error)))
-    is_lost = _lacks_name(error)
+    line = listing_line(error)
+    conflicts = [name_conflicts(each) for each in edited_chapters()]
+    is_lost = any(missing_name(error) in each.lost for each in conflicts)
+    is_lost = is_lost or _lacks_attribute(error)
     if missing_features(error) or (not (line or is_lost) and _is_unrelated(error)):
         return None
     trace = _run_of(error)
     problem = f"{type(error).__name__}: {error}".removesuffix(": ").removesuffix(".")
-    if line:
+    if clashes := [each.clash for each in conflicts if each.clashing]:
+        why, trace = clashes[0], None
+    elif line:
         why = f"the edited listing raised an exception {line} ({problem})"
     elif isinstance(error, EndlessRun):
         why = f"its run had not ended after {error.trace.end:g} s of virtual time"
@@ -137,10 +127,8 @@ def _show(shell: Any, error: Exception, sentence: str, player: Player | None) ->
         display(player)
 
 
-def _lacks_name(error: BaseException) -> bool:
-    """Whether the listing, or the watched state of a node, has lost a needed name."""
-    if any(missing_name(error) in lost_names(each) for each in edited_chapters()):
-        return True
+def _lacks_attribute(error: BaseException) -> bool:
+    """Whether the listing, or the watched state of a node, lacks a needed field."""
     if not isinstance(error, AttributeError):
         return False
     modules = [base.__module__ for base in type(error.obj).__mro__]

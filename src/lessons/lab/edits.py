@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-import ast
 import re
 from collections.abc import Iterator
 from contextlib import contextmanager, redirect_stderr, redirect_stdout
@@ -12,7 +11,9 @@ from types import ModuleType
 from typing import TYPE_CHECKING, Any
 
 from lessons.chapters import listing_module
-from lessons.classroom.editing import is_edited, original_code, versions
+from lessons.classroom.blame import listing_line
+from lessons.classroom.editing import is_edited, original_code
+from lessons.classroom.names import name_conflicts
 from lessons.classroom.stopped import UNEXPECTED
 from lessons.lab.designs import chapter_of
 from lessons.lab.fields import InvalidLabRequest
@@ -24,7 +25,6 @@ from lessons.lab.source import describe_error
 from lessons.lab.stage import Stage
 from lessons.lab.state import LabState
 from lessons.sim import Simulation
-from lessons.trace.edits import EDITED
 
 if TYPE_CHECKING:
     from lessons.lab.lab import BaseLab
@@ -96,33 +96,21 @@ def explain(error: BaseException, chapter: str) -> dict[str, Any]:
     described = describe_error(error)
     if not is_edited(chapter):
         return described
-    before, after = (set(_definitions(source)) for source in versions(chapter))
-    gone = sorted(before - after)
-    quoted = re.findall(r"'(\w+)'", str(error))
-    missing = [name for _, name in gone if name in quoted]
-    if EDITED not in described["where"]:  # The lab may fail without naming the field.
-        missing += [name for owner, name in gone if owner.endswith(".self")]
-    if missing:
+    names = name_conflicts(chapter)
+    missing = sorted(names.lost.intersection(re.findall(r"'(\w+)'", str(error))))
+    is_listed = bool(listing_line(error))
+    if not is_listed:  # The lab may fail without naming the field.
+        missing += sorted(names.renamed or names.lost)
+    if names.clashing:
+        clash = re.sub("`(.*)`", r"“\1”", names.clash)
+        described["advice"] = f"The lab cannot continue, because {clash}."
+    elif missing:
         described["advice"] = (
             f"Your edit renames or removes “{missing[0]}”, but the lab or another "
             "listing seems to use it. Keep its name."
         )
-    elif EDITED not in described["where"]:
+    elif not is_listed:
         described["advice"] = (
             f"With your edit, the lab cannot continue, because {UNEXPECTED}."
         )
     return described
-
-
-def _definitions(source: str) -> Iterator[tuple[str, str]]:
-    """Yield each name that a module defines, after the class or function it is in."""
-    for statement in ast.parse(source).body:
-        owner = getattr(statement, "name", "")
-        for node in ast.walk(statement):
-            match node:
-                case ast.Attribute(attr=name, ctx=ast.Store()):
-                    yield f"{owner}.self", name
-                case ast.Name(id=name, ctx=ast.Store()) | ast.arg(arg=name):
-                    yield owner, name
-                case ast.ClassDef() | ast.FunctionDef() | ast.AsyncFunctionDef():
-                    yield owner, node.name

@@ -22,10 +22,12 @@ class EndlessRun(LessonsError):
 
     Attributes:
         trace: The trace of the run so far.
+        busiest: A description of the most frequent recent events.
     """
 
     def __init__(self, trace: Trace, limit: int, busiest: str) -> None:
         self.trace = trace
+        self.busiest = busiest
         super().__init__(
             f"the run was stopped after {limit:,} events at {trace.end:g} s. Nodes "
             "with repeating timers never finish: pass until=... to run(), or a higher "

@@ -63,10 +63,12 @@ class CaseResult:
     Attributes:
         sim: The simulation in its final state, or None if it could not be built.
         finding: The failure, or None if the case passed.
+        error: The exception, if that is the failure.
     """
 
     sim: Simulation | None
     finding: Finding | None
+    error: Exception | None = None
 
     @property
     def trace(self) -> Trace:
@@ -104,8 +106,9 @@ def judge(case: Case) -> CaseResult:
         return CaseResult(sim, finding or idleness_finding(case, sim))
     except Exception as error:
         # A final check may have continued the run until an invariant was violated.
-        violated = invariant_finding(sim) if sim is not None else None
-        return CaseResult(sim, violated or error_finding(error, sim))
+        if sim is not None and (violated := invariant_finding(sim)):
+            return CaseResult(sim, violated)
+        return CaseResult(sim, error_finding(error, sim), error)
 
 
 def only_for_safety(check: FinalCheck) -> FinalCheck:

@@ -1,0 +1,123 @@
+"""Find the names over which an edited listing and the chapter's other code disagree.
+
+The observers in ``study`` subclass the listing, so they depend on some of its names and
+occupy others. The reader cannot see either kind, and must not be blamed for them.
+"""
+
+from __future__ import annotations
+
+import ast
+import re
+import sys
+from collections.abc import Iterator, Mapping
+from dataclasses import dataclass
+from functools import lru_cache
+from pathlib import Path
+
+from lessons.chapters import declaration, listing_module
+from lessons.classroom.editing import versions
+from lessons.classroom.sections import every_name, names_bound_by
+
+PACKAGES = Path(__file__).parents[2]
+CHECKS = ("checks.scenarios", "checks.counterexamples")
+IMPORT = re.compile(r"from ([\w.]+) import (\([^)]*\)|.*)")
+
+
+@dataclass(frozen=True)
+class NameConflicts:
+    """The names that may keep the book's code from working with an edit.
+
+    Attributes:
+        lost: The names that the book's listing defines, and the edit does not.
+        renamed: Those of them that the study uses, if the edit has new names instead.
+        clashing: The edit's new fields and methods that an observer also defines.
+    """
+
+    lost: frozenset[str]
+    renamed: frozenset[str]
+    clashing: frozenset[str]
+
+    @property
+    def clash(self) -> str:
+        """A clause that asks for another name, or "" if no name clashes."""
+        if not self.clashing:
+            return ""
+        return (
+            "the book's checks and pictures already use the name "
+            f"`{min(self.clashing)}`, so choose another"
+        )
+
+
+def name_conflicts(chapter: str, only_checks: bool = False) -> NameConflicts:
+    """Compare the listing in use with the book's, and with the chapter's study.
+
+    Args:
+        chapter: The chapter, as ``part/chapter``.
+        only_checks: Whether to leave out the modules that *Test my edit* does not use,
+            so that its answer is the same whichever cells have run before.
+    """
+    original, edited = versions(chapter)
+    before, after = every_name(original), every_name(edited)
+    lost = frozenset(before - after)
+    study = _study(chapter, only_checks)
+    text = "\n".join(study.values()) if after - before else ""
+    renamed = {name for name in lost if re.search(rf"(\.|def ){name}\b", text)}
+    clashing = _clashes(chapter, study, only_checks)
+    return NameConflicts(lost, frozenset(renamed), frozenset(clashing))
+
+
+@lru_cache(maxsize=4)
+def _study(chapter: str, only_checks: bool) -> dict[str, str]:
+    """Return the source of a study's modules, or of those that its checks import."""
+    sources = {}
+    for path in Path(PACKAGES, "lessons", chapter, "study").rglob("*.py"):
+        name = ".".join(path.relative_to(PACKAGES).with_suffix("").parts)
+        sources[name.removesuffix(".__init__")] = path.read_text(encoding="utf8")
+    if not only_checks:
+        return sources
+    used = [f"lessons.{chapter.replace('/', '.')}.study.{name}" for name in CHECKS]
+    for name in used:
+        for module, names in IMPORT.findall(sources.get(name, "")):
+            inner = (f"{module}.{each}" for each in re.findall(r"\w+", names))
+            used += ({module, *inner} & sources.keys()) - set(used)
+    return {name: text for name, text in sources.items() if name in used}
+
+
+def _clashes(
+    chapter: str, study: Mapping[str, str], only_checks: bool
+) -> Iterator[str]:
+    before, after = map(_members, versions(chapter))
+    listing = sys.modules[listing_module(chapter)]
+    wrong = []
+    if only_checks:
+        cases = declaration(chapter, "checks.counterexamples", "COUNTEREXAMPLES") or ()
+        wrong = [case.naive for case in cases if case.naive is not case.correct]
+    for name in before.keys() & after.keys():
+        kinds = [getattr(listing, name)]
+        new = after[name]
+        for base in kinds[0].__mro__:  # To override an inherited name is no clash.
+            is_listed = base.__module__ == listing.__name__
+            new = new - set(before.get(base.__name__, ()) if is_listed else vars(base))
+        if not new:
+            continue
+        for kind in kinds:
+            kinds += [each for each in type.__subclasses__(kind) if each not in wrong]
+        for base in {base for kind in kinds for base in kind.__mro__}:
+            if base.__module__ in study and not base.__module__.endswith("naive"):
+                members = _members(study[base.__module__])
+                yield from new & members.get(base.__name__, set())
+
+
+@lru_cache(maxsize=32)
+def _members(source: str) -> dict[str, set[str]]:
+    """Return the methods and fields that each class of a module defines itself."""
+    members: dict[str, set[str]] = {}
+    for kind in ast.walk(ast.parse(source)):
+        if isinstance(kind, ast.ClassDef):
+            names = members.setdefault(kind.name, set())
+            names.update(*map(names_bound_by, kind.body))
+            for node in ast.walk(kind):
+                match node:
+                    case ast.Attribute(ast.Name("self"), name, ast.Store()):
+                        names.add(name)
+    return members
