@@ -16,7 +16,7 @@ from dataclasses import is_dataclass
 from enum import Enum
 from functools import cache, cached_property
 from importlib import import_module
-from itertools import takewhile
+from itertools import chain, takewhile
 from types import FunctionType, ModuleType
 from typing import Any, get_origin
 
@@ -37,6 +37,23 @@ from lessons.examples import find_example
 from lessons.node import Node
 
 METHOD_TYPES = (FunctionType, classmethod, staticmethod, property, cached_property)
+#: Special methods, with the syntax that calls each and a default description.
+OPERATORS = {
+    "__contains__": ("{arguments} in {self}", "Test for membership."),
+    "__getitem__": ("{self}[{arguments}]", "Look up one item."),
+    "__setitem__": ("{self}[key] = value", "Store one item."),
+    "__delitem__": ("del {self}[{arguments}]", "Delete one item."),
+    "__len__": ("len({self})", "Return the number of items."),
+    "__iter__": ("for item in {self}", "Iterate over the items."),
+    "__aiter__": ("async for item in {self}", "Iterate over the items as they arrive."),
+    "__enter__": ("with {self}", "Use it for a block, and clean up afterwards."),
+    "__aenter__": ("async with {self}", "Hold it for a block, and then release it."),
+    "__await__": ("await {self}", "Wait for the result."),
+    "__call__": ("{self}({arguments})", "Call it as a function."),
+    "__add__": ("{self} + {arguments}", "Return the sum."),
+    "__sub__": ("{self} - {arguments}", "Return the difference."),
+}
+MAX_UNFOLDED = 8  # A server with more methods shows those that its docstring names.
 #: The headings of a page's exports. What a user calls comes before what serves it.
 KINDS = (
     "Client interface",
@@ -85,7 +102,7 @@ def is_exported(cls: type) -> bool:
 
 
 def methods(cls: type) -> Iterator[tuple[str, Any]]:
-    """Yield a class's public methods and properties.
+    """Yield a class's public methods, operators and properties.
 
     Those of base classes that are not exported are included, because a reader cannot
     look them up. A node's handlers are left out, because only the runtime calls them.
@@ -100,7 +117,7 @@ def methods(cls: type) -> Iterator[tuple[str, Any]]:
     for name in dict.fromkeys(name for owner in owners for name in vars(owner)):
         is_handler = issubclass(cls, Node) and (name == "start" or name[:3] == "on_")
         member = inspect.getattr_static(cls, name)
-        if name.startswith("_") or is_handler:
+        if (name.startswith("_") and name not in OPERATORS) or is_handler:
             continue
         if isinstance(member, METHOD_TYPES):
             yield name, member
@@ -144,20 +161,55 @@ def method_heading(name: str, member: Any) -> str:
     return heading if function is member else f"{type(member).__name__} {heading}"
 
 
+def definition(heading: str, docstring: str) -> Iterator[str]:
+    """Yield one entry of a definition list in reStructuredText."""
+    settings: Any = Config(napoleon_use_param=False)
+    converted = str(GoogleDocstring(docstring, settings))
+    # Sphinx formats fields only at the top level of an object's description.
+    converted = re.sub(r"(?m)^:r(aises|eturns)", r":R\1", converted)
+    yield from ("", f"``{heading}``")
+    yield from (f"   {line}" for line in converted.splitlines())
+
+
+def operator_list(cls: type) -> Iterator[str]:
+    """Yield a class's special methods as a caller writes them: ``item in cache``."""
+    instance = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", cls.__name__).lower()
+    for name, member in methods(cls):
+        if name in OPERATORS:
+            syntax, description = OPERATORS[name]
+            _, *parameters = inspect.signature(member).parameters.values()
+            untyped = (each.replace(annotation=each.empty) for each in parameters)
+            arguments = readable_defaults(", ".join(map(str, untyped)))
+            heading = syntax.format(self=instance, arguments=arguments)
+            yield from definition(
+                heading, inspect.cleandoc(member.__doc__ or description)
+            )
+
+
 def method_list(cls: type) -> Iterator[str]:
-    """Yield a class's methods as a definition list in reStructuredText.
+    """Yield a class's methods in reStructuredText, and fold a server's internal ones.
 
     The chapters have thousands of methods, and autodoc's ``:members:`` would take
     about as long for them as the rest of the site takes to build.
     """
-    settings: Any = Config(napoleon_use_param=False)
-    for name, member in methods(cls):
-        if text := inspect.getdoc(getattr(cls, name)):
-            yield from ("", f"``{method_heading(name, member)}``")
-            converted = str(GoogleDocstring(text, settings))
-            # Sphinx formats fields only at the top level of an object's description.
-            converted = re.sub(r"(?m)^:r(aises|eturns)", r":R\1", converted)
-            yield from (f"   {line}" for line in converted.splitlines())
+    yield from operator_list(cls)
+    entries = {
+        name: definition(method_heading(name, member), text)
+        for name, member in methods(cls)
+        if name not in OPERATORS and (text := inspect.getdoc(getattr(cls, name)))
+    }
+    is_server = kind_of(cls) == "Nodes"
+    is_folded = is_server and len(entries) > MAX_UNFOLDED
+    if is_server:
+        for name in re.findall(r"``(\w+)", cls.__doc__ or ""):
+            yield from entries.pop(name, ())
+    lines = chain.from_iterable(entries.values())
+    if is_folded:
+        title = f"{len(entries)} methods that implement the protocol"
+        yield from ("", ".. raw:: html", "", f"   <details><summary>{title}</summary>")
+        yield from (*lines, "", ".. raw:: html", "", "   </details>")
+    else:
+        yield from lines
 
 
 def document(
@@ -177,8 +229,9 @@ def document(
                 yield from (f"   {line}" for line in method_list(export))
             else:
                 yield "   :members:"
-            if issubclass(export, Enum):
-                yield "   :undoc-members:"
+                if issubclass(export, Enum):
+                    yield "   :undoc-members:"
+                yield from (f"   {line}" for line in operator_list(export))
         elif inspect.isroutine(export):
             yield f".. autofunction:: {name}"
         else:

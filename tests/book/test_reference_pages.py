@@ -10,7 +10,7 @@ from pathlib import Path
 import pytest
 from benchmark_results import RESULTS
 from curriculum_data import ROOT
-from reference_pages import chapters, fault_table, further_designs
+from reference_pages import chapters, document, fault_table, further_designs
 
 from lessons import chapters as discovery
 from lessons.agreement.raft.study.checks.faults import FAULT_SUITE
@@ -53,6 +53,32 @@ def test_a_package_without_durability_says_so() -> None:
     suite = replace(FAULT_SUITE, volatile="It stores nothing.")
     assert "no durability. It stores nothing." in "".join(fault_table("raft", suite))
     assert "no durability" not in "".join(fault_table("raft", FAULT_SUITE))
+
+
+def entry(package: str, name: str, compact: bool = True) -> str:
+    return "\n".join(document(import_module(f"lessons.{package}"), [name], compact))
+
+
+@pytest.mark.parametrize("compact", [True, False])
+@pytest.mark.parametrize(
+    ("package", "name", "syntax"),
+    [
+        ("replication.sketches", "BloomFilter", "item in bloom_filter"),
+        ("agreement.locks", "Lock", "async with lock"),
+        ("storage.spatial_database", "SpatialDatabase", "spatial_database[name]"),
+    ],
+)
+def test_special_methods_are_shown_as_they_are_used(
+    package: str, name: str, syntax: str, compact: bool
+) -> None:
+    assert f"``{syntax}``" in entry(package, name, compact)
+
+
+def test_a_server_shows_its_public_methods_and_folds_the_others() -> None:
+    shown, folded = entry("agreement.raft", "Raft").split("<details>")
+    assert re.findall(r"(?m)^   ``(?:async )?(\w+)", shown) == ["propose", "read_index"]
+    assert "init_reads" in folded
+    assert "<details>" not in entry("agreement.replicated_kv", "KVClient")
 
 
 def test_every_project_is_linked_from_a_chapter() -> None:

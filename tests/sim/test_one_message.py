@@ -10,7 +10,7 @@ from hypothesis import given
 from hypothesis import strategies as st
 
 from lessons.node import UnknownNode
-from lessons.sim import Constant, Link, Simulation
+from lessons.sim import Constant, Link, Simulation, script
 from lessons.trace import Delivered, Dropped, Trace
 from tests.sim.worlds import END, PROPERTY_SETTINGS, Plan, Talker, plans
 
@@ -97,6 +97,32 @@ def test_nothing_happens_to_a_message_that_has_arrived_or_was_not_sent(
     sim.at(0.22).drop("a", "b", number)
     sim.at(0.23).delay("a", "b", number, 0.1)
     assert deliveries(sim.run(0.48)) == deliveries(same.run(0.48))
+
+
+@pytest.mark.parametrize("module", ["__main__", "scenarios"])
+@pytest.mark.parametrize(("number", "is_missed"), [(1, True), (2, False), (9, True)])
+@pytest.mark.parametrize(
+    "code",
+    [
+        "sim.at(0.22).drop('a', 'b', n)",
+        "sim.run(0.22); sim.faults.delay('a', 'b', n, 0.1)",
+        "sim.apply(script(f'0.22 drop a b {n}'))",
+    ],
+)
+def test_a_fault_that_catches_no_message_says_so(
+    code: str,
+    number: int,
+    is_missed: bool,
+    module: str,
+    capsys: pytest.CaptureFixture[str],
+) -> None:
+    sim = talking()
+    exec(code, {"__name__": module, "sim": sim, "n": number, "script": script})
+    trace = sim.run(0.3)
+    assert ("not in flight" in trace.transcript()) == is_missed
+    assert ("has no effect" in trace.play().html()) == is_missed
+    is_printed = "not in flight" in capsys.readouterr().err
+    assert is_printed == (is_missed and module == "__main__")
 
 
 def test_a_message_can_be_delayed_twice_and_then_dropped() -> None:

@@ -250,8 +250,8 @@ class Faults:
     def drop(self, sender: str, to: str, number: int) -> Effect:
         """Drop one message that is in flight, together with its duplicates.
 
-        ``number`` identifies the message as in ``deliver_only``. Nothing happens if it
-        is not in flight.
+        ``number`` identifies the message as in ``deliver_only``. If it is not in
+        flight, nothing happens, and the trace says so.
 
         Raises:
             ValueError: If ``number`` is not a positive integer.
@@ -261,7 +261,7 @@ class Faults:
             self._reactions.append(
                 lambda: self._world.put("drop", to, lost[0][1][1], DROPPED)
             )
-        return {}
+        return {} if lost else {"missed": [(sender, to)]}
 
     @fault(
         label="Delay", simulator_only="messages between real processes are not numbered"
@@ -269,8 +269,8 @@ class Faults:
     def delay(self, sender: str, to: str, number: int, seconds: float) -> Effect:
         """Delay one message that is in flight, and its duplicates, by ``seconds``.
 
-        ``number`` identifies the message as in ``deliver_only``. Nothing happens if it
-        is not in flight.
+        ``number`` identifies the message as in ``deliver_only``. If it is not in
+        flight, nothing happens, and the trace says so.
 
         Raises:
             ValueError: If ``number`` is not a positive integer, or ``seconds`` is not a
@@ -280,11 +280,10 @@ class Faults:
             raise ValueError(
                 f"seconds is {seconds!r}: it must be a finite number over 0"
             )
-        for arrives, event in self._world.intercept(
-            sender, to, *self._numbers(sender, to, [number])
-        ):
+        held = self._world.intercept(sender, to, *self._numbers(sender, to, [number]))
+        for arrives, event in held:
             self._world.redeliver(max(arrives, self._world.kernel.now) + seconds, event)
-        return {}
+        return {} if held else {"missed": [(sender, to)]}
 
     @fault(simulator_only="real messages are not kept after they are delivered")
     def replay_messages(self, count: int) -> Effect:

@@ -22,6 +22,7 @@ from lessons.sim.event_loop import SUBJECT, Entry, Halt, is_scheduled_last
 from lessons.sim.faults import Effect, Faults
 from lessons.sim.invariants import as_check
 from lessons.sim.machine import Machine
+from lessons.sim.missed_faults import is_aimed_by_reader, report_miss
 from lessons.sim.nemesis import Nemesis
 from lessons.sim.network import Link, Network
 from lessons.sim.operation import TIMEOUT, complete
@@ -196,6 +197,8 @@ class Simulation:
     def _perform_now(self, action: Action) -> bool:
         effect = action.perform(self._faults)
         self.actions.append(action)
+        if "missed" in effect and is_aimed_by_reader(action):
+            report_miss(action)
         _follow_up(action, effect, self._faults, self._world)
         return True
 
@@ -265,9 +268,13 @@ class Simulation:
         # The closure must not refer to self, or the cycle would delay __del__.
         faults = self._faults
         world = self._world
+        is_by_reader = is_aimed_by_reader(action)
 
         def happen(event: Entry) -> None:
-            _follow_up(event[SUBJECT], event[SUBJECT].perform(faults), faults, world)
+            effect = event[SUBJECT].perform(faults)
+            if is_by_reader and "missed" in effect:
+                report_miss(event[SUBJECT])
+            _follow_up(event[SUBJECT], effect, faults, world)
 
         world.kernel.schedule_last(action.at, happen, action)
 

@@ -169,8 +169,8 @@ class Faulted(TraceEvent):
         args: The arguments of the action.
         effect: The resulting changes. The optional keys are ``down``, ``up``, ``pause``
             and ``resume`` (lists of nodes), ``cut`` and ``heal`` (lists of directed
-            links), and ``writes`` (how many unsynced writes a crash kept, lost and
-            tore).
+            links), ``writes`` (how many unsynced writes a crash kept, lost and tore),
+            and ``missed`` (the link on which a drop or delay caught no message).
     """
 
     name: str
@@ -186,6 +186,8 @@ class Faulted(TraceEvent):
 
     def sentence(self) -> str:
         args = ", ".join(f"{name}={render(value)}" for name, value in self.args.items())
+        if "missed" in self.effect:
+            return f"no effect: {self.name}({args}), as that message is not in flight"
         writes = self.effect.get("writes", {})
         counts = ", ".join(f"{n} {result}" for result, n in writes.items())
         kind = "request" if self.is_request else "fault"

@@ -106,6 +106,11 @@ class Narrator:
 
     def _fault(self, event: Faulted) -> str:
         match event:
+            case Faulted(args=args) if "missed" in event.effect:
+                return (
+                    f"the {event.name} has no effect, because message {args['number']} "
+                    f"from {args['sender']} to {args['to']} is not in flight"
+                )
             case Faulted(name="limit_disk", args={"capacity": None}):
                 return "has its usual disk space again"
             case Faulted(name="set_link", args={"latency": latency, "loss": loss}) if (

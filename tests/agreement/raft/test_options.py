@@ -30,6 +30,11 @@ from lessons.node import MAX_MESSAGE_SIZE
         ("chunk_size", MAX_MESSAGE_SIZE),
         ("max_clock_drift", 1.0),
         ("max_clock_drift", -0.1),
+        ("max_clock_drift", "0.1"),
+        ("election_timeout", 0.3),
+        ("election_timeout", ("1", "2")),
+        ("election_timeout", (1, 2, 3)),
+        ("lease", "no"),
     ],
     ids=str,
 )
@@ -47,3 +52,16 @@ def test_leases_require_check_quorum() -> None:
 def test_duplicate_voters_are_rejected() -> None:
     with pytest.raises(ValueError, match="free of duplicates"):
         Raft(voters=("n1", "n2", "n1"))
+
+
+@pytest.mark.parametrize("name", ["voters", "machine", "options"])
+@pytest.mark.parametrize("value", ["n1", 3, (1, 2), {"lease": True}], ids=str)
+def test_an_argument_of_the_wrong_type_is_named(name: str, value: Any) -> None:
+    with pytest.raises(ValueError, match=f"{name} is .*: it must be"):
+        Raft(**{name: value})
+
+
+@pytest.mark.parametrize("command", [5, None, b"x=1"])
+def test_a_command_must_be_a_string(command: Any) -> None:
+    with pytest.raises(ValueError, match=r"command is .*: it must be a string"):
+        Raft().propose(command)

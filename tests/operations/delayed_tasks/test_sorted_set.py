@@ -1,4 +1,4 @@
-"""Tests of the heap, the timing wheel and backoff."""
+"""Tests of the heap and backoff."""
 
 from __future__ import annotations
 
@@ -9,20 +9,13 @@ import pytest
 
 from lessons.node import backoff
 from lessons.operations.delayed_tasks import Schedule
-from lessons.operations.delayed_tasks.study.experiments import TimingWheel, arrivals
-
-TICK = 10
+from lessons.operations.delayed_tasks.study.experiments import arrivals
 
 
-@pytest.mark.parametrize(
-    ("kind", "late"), [(Schedule, 0), (lambda: TimingWheel(TICK, slots=8), TICK)]
-)
-def test_ids_are_returned_once_and_at_most_a_tick_late(
-    kind: type[Schedule], late: int
-) -> None:
+def test_ids_are_returned_once_when_they_are_due() -> None:
     for seed in range(50):
         rng = Random(seed)
-        schedule = kind()
+        schedule = Schedule()
         now = 0
         due: dict[str, int] = {}
         for _ in range(200):
@@ -40,9 +33,9 @@ def test_ids_are_returned_once_and_at_most_a_tick_late(
             assert bool(came) == (first <= now)
             for id in came:
                 del due[id]
-            assert all(now - late < time for time in due.values()) and len(
-                schedule
-            ) == len(due)
+            assert all(now < time for time in due.values()) and len(schedule) == len(
+                due
+            )
         schedule.take_due(now + 1000)
         assert schedule.next_due() == inf
 

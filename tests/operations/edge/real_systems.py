@@ -12,11 +12,11 @@ from threading import Event, Thread
 from typing import Any
 
 from lessons.operations.edge import DurableState, MqttBroker, MqttBrokerState
-from lessons.operations.edge.study.real_systems import MqttServer
 from lessons.real import Process, client, eventually
 from lessons.real.binaries import Binary
 from lessons.real.ports import HOST, on_free_ports
 from lessons.real.workspace import Workspace
+from tests.operations.edge.mqtt_server import MqttServer
 
 MOSQUITTO = Binary("Mosquitto", "mosquitto", "LESSONS_MOSQUITTO", folders=("usr/sbin",))
 

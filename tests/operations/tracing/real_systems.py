@@ -11,12 +11,12 @@ from importlib.util import find_spec
 from lessons.node import MemoryDisk
 from lessons.operations import tracing
 from lessons.operations.tracing import SpanRecord, SpanStore, Tracer, TraceTree
-from lessons.operations.tracing.study.real_systems import PlainProgram
 from lessons.real import Missing, Process, if_installed
 from lessons.real.ports import HOST, on_free_ports
 from lessons.real.workspace import Workspace
 from lessons.viz import Table, table
 from tests.operations.tracing import peer
+from tests.operations.tracing.plain_program import PlainProgram
 
 TIMEOUT = 60.0
 

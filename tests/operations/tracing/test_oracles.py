@@ -26,7 +26,7 @@ from lessons.operations.tracing.sampling import (
     threshold_of,
     write_threshold,
 )
-from lessons.operations.tracing.study.real_systems import PlainProgram
+from tests.operations.tracing.plain_program import PlainProgram
 from tests.oracles import documents, needs
 
 pytestmark = needs("tracing")

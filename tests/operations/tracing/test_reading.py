@@ -37,7 +37,7 @@ from lessons.operations.tracing.sampling import (
 )
 from lessons.operations.tracing.study.checks.invariants import CriticalPathCoversRoot
 from lessons.operations.tracing.study.checks.scenarios import make_spans
-from lessons.operations.tracing.study.real_systems import PlainProgram
+from tests.operations.tracing.plain_program import PlainProgram
 
 PARENT = SpanContext(
     "a" * 32, "b" * 16, 3, (("ot", "th:8"), ("other", "x y")), remote=True

@@ -11,9 +11,9 @@ from lessons.partitioning.peer_to_peer import id_of
 from lessons.partitioning.peer_to_peer.study.checks.common import addresses
 from lessons.partitioning.peer_to_peer.study.checks.invariants import perform
 from lessons.partitioning.peer_to_peer.study.checks.scenarios import joins
-from lessons.partitioning.peer_to_peer.study.real_systems import udp_peers
 from lessons.real.binaries import client
 from tests import oracles
+from tests.partitioning.peer_to_peer.udp_peers import udp_peers
 
 
 async def their_nearest(

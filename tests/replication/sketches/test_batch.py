@@ -7,8 +7,8 @@ from functools import partial
 import pytest
 
 from lessons.partitioning.hash_ring import blake, crc
-from lessons.replication.sketches import BloomFilter, Hash, HyperLogLog, splitmix64
-from lessons.replication.sketches.batch import count_all, have_all, put_all
+from lessons.replication.sketches import Hash, HyperLogLog, splitmix64
+from lessons.replication.sketches.batch import count_all
 from lessons.replication.sketches.study.checks.invariants import filled
 
 numpy = pytest.importorskip("numpy")
@@ -24,12 +24,8 @@ def test_batch_matches_single_adds(hash: Hash, monkeypatch: pytest.MonkeyPatch) 
     )
     singly = items.tolist() if hash is splitmix64 else items
     counter = HyperLogLog(8, hash)
-    bloom = BloomFilter(1000, 1e-05, hash)
     count_all(counter, items[:2000])
-    put_all(bloom, items[:2000])
     assert counter == filled(partial(HyperLogLog, 8, hash), singly[:2000])
-    assert bloom == filled(partial(BloomFilter, 1000, 1e-5, hash), singly[:2000])
-    assert have_all(bloom, items).tolist() == [item in bloom for item in singly]
 
 
 def test_negative_integers_are_rejected() -> None:

@@ -23,7 +23,6 @@ from lessons.storage.search import (
     Similarity,
     search,
 )
-from lessons.storage.search.query.numpy_topk import ImpactKernel
 from lessons.storage.search.query.scatter_gather import route
 from lessons.storage.search.study.experiments import indexed, ranking, zipf_texts
 from lessons.storage.search.study.real_systems import QUERIES, fts5, tantivy
@@ -145,14 +144,15 @@ def test_cranfield_precision_factor_by_factor() -> None:
     for similarity in FACTORS.values():
         searcher = writers(1)[0].searcher()
         searcher.schema = replace(searcher.schema, similarity=similarity)
-        kernel = ImpactKernel(searcher, "text", 10_000)
         # The boolean model counts a repeated query term once.
         distinct = similarity.model == "boolean"
         texts = (
             spelled(sorted(set(query["terms"])) if distinct else query["terms"])
             for query in queries
         )
-        rankings = [[id for id, _ in kernel.top(text)] for text in texts]
+        rankings = [
+            [id for id, _ in ranking([searcher], MatchQuery(text))] for text in texts
+        ]
         precisions.append(fmean(map(average_precision, rankings, grades)))
         gains.append(fmean(map(ndcg, rankings, grades)))
     assert precisions + gains == pytest.approx(

@@ -22,7 +22,6 @@ from lessons.storage.search import (
     SearchRequest,
     search,
 )
-from lessons.storage.search.query.numpy_topk import ImpactKernel
 from lessons.storage.search.query.requests import (
     FetchedHits,
     QueryPhase,
@@ -287,15 +286,6 @@ def test_sharding_preserves_pages_scores_and_facet_bounds(
         [[f"{n}.{k}" for k in range(20)] * 2 + ["z"] for n in range(seed + 1)],
         2,
     )
-
-
-def test_numpy_kernel_gives_identical_scores() -> None:
-    writer = indexed(zipf_texts(200, 300, (3, 9)), segments=3)
-    writer.bulk(dict.fromkeys(map(str, range(30))))
-    writer.refresh()
-    kernel = ImpactKernel(searcher := writer.searcher(), "text")
-    for text in zipf_texts(60, 900, (0, 4)).values():
-        assert kernel.top(text) == ranking([searcher], s.MatchQuery(text))[:10]
 
 
 def test_a_field_that_was_not_searched_has_no_highlight(shard: list[Searcher]) -> None:

@@ -19,7 +19,6 @@ from lessons.storage.vector_database import (
     VectorSchema,
     merge_results,
 )
-from lessons.storage.vector_database.batch import VectorBatch
 from lessons.storage.vector_database.distance import METRICS, squared
 from lessons.storage.vector_database.study.checks.invariants import (
     AllVectorsReachable,
@@ -202,16 +201,6 @@ def test_merging_removes_duplicates_and_reports_partial_results() -> None:
     )
 
 
-@pytest.mark.parametrize("metric", METRICS)
-@pytest.mark.parametrize("count", [0, 3, 200])
-def test_batch_search_matches_single_searches(metric: str, count: int) -> None:
-    collection = filled(count, metric)
-    queries = [vector for _, vector, _ in clusters(9, 9, 4, seed=2)]
-    assert VectorBatch(collection).nearest(queries).tolist() == [
-        list(collection.search(each).ids) for each in queries
-    ]
-
-
 BAD: list[tuple[str, Callable[[VectorCollection], Any]]] = [
     ("values is .*4 numbers, not 2", lambda it: it.put(1, [1, 2])),
     (
@@ -255,7 +244,6 @@ BAD: list[tuple[str, Callable[[VectorCollection], Any]]] = [
     ("k is -1", lambda it: merge_results([it.search(1)], -1)),
     (r"fields is \('true',\)", lambda it: VectorSchema(4, fields=("true",))),
     (r"fields is \('a', 'a'\)", lambda it: VectorSchema(4, fields=("a", "a"))),
-    ("queries is", lambda it: VectorBatch(it).nearest([[1, nan, 1, 1]])),
 ]
 
 

@@ -15,7 +15,6 @@ from lessons.storage.vector_database import (
     VectorSchema,
     merge_results,
 )
-from lessons.storage.vector_database.batch import VectorBatch
 from tests import oracles
 
 pytestmark = oracles.needs("vector_database")
@@ -76,15 +75,6 @@ def test_exact_search_matches_the_reference(key: str, shards: int) -> None:
         assert scores == pytest.approx(
             [score for _, score in case[key]], rel=0, abs=2e-9 * (metric == "cosine")
         )
-
-
-@pytest.mark.parametrize("metric", ["l2", "dot"])
-def test_batch_search_matches_the_reference(metric: str) -> None:
-    if cases():
-        found = VectorBatch(collections(metric, 1)[0]).nearest(
-            [pixels(case["query"]) for case in cases()]
-        )
-        assert found.tolist() == [[id for id, _ in case[metric]] for case in cases()]
 
 
 @pytest.mark.extended

@@ -47,6 +47,8 @@ RESERVED = 300
 class ChainNode(Node):
     """A full node with a wallet. With a full disk it keeps new blocks in memory.
 
+    An application uses ``pay`` and ``spendable``.
+
     Args:
         genesis: The genesis block.
         secret: The wallet's 32-byte seed.

@@ -19,7 +19,7 @@ from lessons.agreement.raft.messages import (
 )
 from lessons.agreement.raft.read_index import Reads
 from lessons.agreement.raft.server import Role
-from lessons.node import DiskFull, Future, MessageTooLarge
+from lessons.node import DiskFull, Future, MessageTooLarge, require
 from lessons.node.message_columns import from_columns
 from lessons.node.untrusted_json import SURROGATE_PAIR
 
@@ -54,7 +54,11 @@ class ClientRequests(Membership, Reads):
             A future that resolves to ProposalResult once the command is applied; to
             NotLeader, Refused or ProposalSuperseded if it will never be applied; or
             to ProposalOutcomeUnknown if this server cannot tell.
+
+        Raises:
+            ValueError: If the command is not a string.
         """
+        require(isinstance(command, str), "command", command, "a string")
         outcome: Outcome = Future()
         if self.role is not Role.LEADER or self.transferee is not None:
             outcome.set(NotLeader(self.transferee or self.leader))

@@ -45,6 +45,8 @@ HANDOVER_BACKOFF = 10
 class Raft(ClientRequests, Election):
     """A complete Raft server.
 
+    An application uses ``propose`` and ``read_index``.
+
     Args:
         voters: The initial members of the cluster, used until the log or a snapshot
             contains a configuration. A server that will join later starts with no
@@ -53,7 +55,7 @@ class Raft(ClientRequests, Election):
         options: The server's settings.
 
     Raises:
-        ValueError: If a voter is listed twice.
+        ValueError: If an argument has the wrong type, or a voter is listed twice.
     """
 
     def start(self) -> None:

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 from abc import ABC, abstractmethod
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from enum import Enum
 from functools import wraps
@@ -85,7 +85,15 @@ class RaftConfig:
 
     def __post_init__(self) -> None:
         check_seconds("heartbeat_interval", self.heartbeat_interval)
-        shortest, longest = self.election_timeout
+        timeout = self.election_timeout
+        is_pair = isinstance(timeout, Sequence) and len(timeout) == 2
+        require(
+            is_pair and all(isinstance(end, int | float) for end in timeout),
+            "election_timeout",
+            timeout,
+            "a range in seconds, such as (0.15, 0.3)",
+        )
+        shortest, longest = timeout
         require(
             self.heartbeat_interval < shortest <= longest < inf,
             "election_timeout",
@@ -99,7 +107,11 @@ class RaftConfig:
         check_int("compact_size", self.compact_size, 1)
         check_int("chunk_size", self.chunk_size, 1, MAX_PAYLOAD)
         drift = self.max_clock_drift
-        require(0 <= drift < 1, "max_clock_drift", drift, "at least 0 and below 1")
+        is_fraction = isinstance(drift, int | float) and 0 <= drift < 1
+        require(is_fraction, "max_clock_drift", drift, "at least 0 and below 1")
+        for name in ("pre_vote", "check_quorum", "lease"):
+            value = getattr(self, name)
+            require(value in (True, False), name, value, "True or False")
         if self.lease and not self.check_quorum:
             raise ValueError(
                 "lease requires check_quorum: without it, another leader could be "
@@ -150,6 +162,13 @@ class Server(Node, ABC):
         machine: Callable[[], StateMachine] = Register,
         options: RaftConfig | None = None,
     ) -> None:
+        is_sequence = isinstance(voters, tuple | list)
+        are_names = is_sequence and all(isinstance(name, str) for name in voters)
+        require(are_names, "voters", voters, 'a tuple of names, such as ("n1",)')
+        rule = "a class or function that creates a state machine"
+        require(callable(machine), "machine", machine, rule)
+        is_config = isinstance(options, RaftConfig | None)
+        require(is_config, "options", options, "a RaftConfig")
         require(len(set(voters)) == len(voters), "voters", voters, "free of duplicates")
         self.initial_members = ClusterConfiguration(voters).to_text() if voters else ""
         self.machine_factory = machine

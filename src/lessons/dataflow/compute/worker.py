@@ -74,6 +74,9 @@ class Execution:
 class ComputeWorker(Node):
     """A worker that runs the attempts assigned by the master.
 
+    An application uses ``drain``, ``leave``, ``advance``, ``count`` and
+    ``record_usage``.
+
     Args:
         master: The name of the master, or the names of all masters.
         capacity: The resources that this worker offers.

@@ -97,6 +97,9 @@ class Swim(Prober):
     announces the next incarnation of its name. If a live member at another address has
     that name, it waits until the name is free.
 
+    An application uses ``members``, ``is_member``, ``listen``, ``set_tags`` and
+    ``leave``.
+
     Args:
         seeds: Addresses of existing members. One reachable seed is enough to join.
         member: The member's name in the group. The default is the node's name.

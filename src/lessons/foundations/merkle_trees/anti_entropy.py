@@ -125,6 +125,8 @@ class ExchangeRequest(Request[ExchangeReply]):
 class AntiEntropyStore(Node):
     """A replica that regularly compares Merkle trees with a random peer.
 
+    An application uses ``read``, ``write`` and ``repair_with``.
+
     Args:
         bits: The height of the ``KeyTree``, which must be the same on all replicas.
         period: Seconds between rounds of anti-entropy.

@@ -62,6 +62,8 @@ class TaskWorker(Node):
     A handler may run more than once for a task, so it should pass ``claim.id`` to
     external systems as an idempotency key.
 
+    An application uses ``register`` and ``stop``.
+
     Args:
         store: The name of the task store, or the names of its replicas.
         handlers: A coroutine function for each kind of task.

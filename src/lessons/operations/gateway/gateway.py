@@ -67,6 +67,8 @@ class Forwarding:
 class Gateway(Node):
     """A reverse proxy for the services in a registry. It keeps nothing on disk.
 
+    An application uses ``add``, ``remove``, ``replace`` and ``respond``.
+
     Args:
         registries: Names of the service registries.
         routes: The initial route table.

@@ -29,6 +29,8 @@ Activity = Callable[[Any, Claim, Any], Awaitable[Any]]
 class WorkflowWorker(TaskWorker):
     """Executes workflow tasks and activities.
 
+    An application uses ``add_program`` and ``add_activity``.
+
     Args:
         service: The name of the service, or the names of its replicas.
         programs: Workflow functions, by name.

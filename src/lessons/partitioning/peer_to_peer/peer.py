@@ -33,6 +33,9 @@ class Peer(MessagingNode):
     It keeps its replicas on disk, because other peers do not notice a quick restart and
     would not send them again. After a crash it rebuilds its routing table.
 
+    An application uses ``put``, ``get``, ``find_node``, ``register``, ``deliver``,
+    ``flood`` and ``leave``.
+
     Args:
         bootstrap: The addresses of peers through which to join.
         options: The settings, by default ``PeerOptions()``.

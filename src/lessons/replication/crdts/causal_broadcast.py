@@ -66,6 +66,8 @@ def _format_version(version: Pairs) -> str:
 class CausalBroadcast(Replica):
     """A replica that delivers every operation exactly once, in causal order.
 
+    An application uses ``do``.
+
     Args:
         of: The type of the CRDT.
         period: Seconds between requests for missing operations.

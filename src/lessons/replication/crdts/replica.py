@@ -82,6 +82,8 @@ class Replica(Node):
     Subclasses decide how updates reach the other replicas. For simplicity, every
     change rewrites the whole state as one record, so it takes linear time.
 
+    An application uses ``do`` and ``value``.
+
     Args:
         of: The type of the CRDT, as a key of ``codec.KINDS``, such as "or-set".
 

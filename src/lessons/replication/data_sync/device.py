@@ -83,6 +83,8 @@ class NewChanges:
 class Device(Node):
     """Serves users from a local store, and pulls changes from its peers.
 
+    An application uses ``put``, ``go``, ``synchronise`` and ``restore``.
+
     Args:
         plan: When to synchronise.
         resolvers: Conflict resolvers by key prefix, the same on every device.

@@ -7,14 +7,13 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.partitioning.hash_ring import crc
 from lessons.partitioning.hash_ring.hashing import GOLDEN, MIX_1, MIX_2, crc_all
-from lessons.replication.sketches.bloom import BloomFilter
-from lessons.replication.sketches.hashes import PROBES_PER_HASH, Hash, splitmix64
+from lessons.replication.sketches.hashes import Hash, splitmix64
 from lessons.replication.sketches.hll_registers import compact, union
 from lessons.replication.sketches.hyperloglog import HyperLogLog
 from lessons.replication.sketches.sketch import check_many
 
 if TYPE_CHECKING:
-    from numpy import bool_, int64, uint64
+    from numpy import uint64
     from numpy.typing import NDArray
 
 # Items per step, so that the intermediate arrays fit in the CPU cache.
@@ -78,47 +77,3 @@ def count_all(counter: HyperLogLog, items: Any) -> None:
             values,
         )
     counter.storage = union(counter.storage, compact(bytearray(registers)))
-
-
-def put_all(bloom: BloomFilter, items: Any) -> None:
-    """Add all items to a Bloom filter."""
-    import numpy
-
-    bits = numpy.unpackbits(numpy.frombuffer(bloom.bits, numpy.uint8))
-    for numbers in _chunks(items, bloom.hash):
-        for position in _positions(bloom, numbers):
-            bits[position] = 1
-    bloom.bits[:] = numpy.packbits(bits).tobytes()
-
-
-def have_all(bloom: BloomFilter, items: Any) -> NDArray[bool_]:
-    """Test each item for membership in a Bloom filter."""
-    import numpy
-
-    bits = numpy.frombuffer(bloom.bits, numpy.uint8)
-    found = numpy.ones(len(items), bool)
-    for chunk, numbers in enumerate(_chunks(items, bloom.hash)):
-        part = found[chunk * CHUNK : (chunk + 1) * CHUNK]
-        for position in _positions(bloom, numbers):
-            byte = bits.take((position >> 3).astype(numpy.intp, copy=False))
-            part &= byte << (position.astype(numpy.uint8) & 7) >= 128
-    return found
-
-
-def _positions(
-    bloom: BloomFilter, numbers: NDArray[uint64]
-) -> Iterator[NDArray[int64]]:
-    """Yield each probe's ``positions`` for all hashes, reusing one array."""
-    import numpy
-
-    size = numpy.uint64(bloom.size)
-    for first in range(0, bloom.hashes, PROBES_PER_HASH):
-        numbers = _mixed(numbers) if first else numbers
-        position = numbers.copy()
-        step = numbers >> numpy.uint64(32)
-        for turn in range(1, min(PROBES_PER_HASH, bloom.hashes - first) + 1):
-            # Compute the remainder without NumPy's slower % operator.
-            position -= position // size * size
-            yield position.view(numpy.int64)
-            step += numpy.uint64(turn)
-            position += step

@@ -6,7 +6,7 @@ import time
 from collections.abc import Callable, Iterable, Sequence
 from itertools import count
 
-from lessons.node import check_int
+from lessons.node import check_int, require
 from lessons.storage.sql_engine.ast import Statement
 from lessons.storage.sql_engine.errors import SqlError, as_sql_errors
 from lessons.storage.sql_engine.executor import counting
@@ -37,6 +37,9 @@ class Database:
 
     Attributes:
         rows_read: How many rows and index entries the last statement read.
+
+    Raises:
+        ValueError: If an argument has the wrong type or is out of range.
     """
 
     def __init__(
@@ -46,6 +49,11 @@ class Database:
         max_rows_read: int = MAX_ROWS_READ,
         clock: Callable[[], float] = time.time,
     ) -> None:
+        expected = "a storage engine, such as Engine(MemoryDisk())"
+        require(isinstance(engine, Engine), "engine", engine, expected)
+        are_rules = isinstance(rules, Sequence) and all(map(callable, rules))
+        require(are_rules, "rules", rules, "a tuple of the optimizer's rules")
+        require(callable(clock), "clock", clock, "a function, such as time.time")
         check_int("max_rows_read", max_rows_read, minimum=1)
         self.engine = engine
         self.rules = rules

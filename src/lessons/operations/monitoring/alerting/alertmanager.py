@@ -33,6 +33,8 @@ class AlertManager(AlertDispatcher):
     """One replica of the alert manager. See ``AlertDispatcher`` for the arguments.
 
     A request is answered once its effect is on this replica's disk.
+
+    An application uses ``configure``.
     """
 
     def start(self) -> None:
