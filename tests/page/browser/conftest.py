@@ -18,7 +18,7 @@ import pytest
 
 from tests.book.conftest import address, site  # noqa: F401
 from tests.browser import FLAGS, WINDOW, chromium_path, watch
-from tests.page.browser.reader import Reader
+from tests.page.browser.reader import Reader, confirming
 from tools import policy
 
 if TYPE_CHECKING:
@@ -123,7 +123,8 @@ def running(started: Reader) -> Iterator[Reader]:
     yield started
     started.page.emulate_media(media="null", color_scheme="light")
     started.page.set_viewport_size(WINDOW)
-    started.button("Restore the book", include_hidden=True).dispatch_event("click")
+    with confirming(started.page):
+        started.button("Restore the book", include_hidden=True).dispatch_event("click")
 
 
 def needs_python(site: Path) -> None:  # noqa: F811

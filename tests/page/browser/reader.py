@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
+from contextlib import contextmanager
 from typing import TYPE_CHECKING, Any
 
 from playwright.sync_api import expect
@@ -10,7 +12,7 @@ from tests.page.inside import ROOT
 from tools.notebooks.files import Cell, read, source_of, tags_of
 
 if TYPE_CHECKING:
-    from playwright.sync_api import Locator, Page
+    from playwright.sync_api import Dialog, Locator, Page
 
 CHAPTER = "notebooks/foundations/simulation"
 TIMEOUT = 120_000  # milliseconds; generous, for busy machines
@@ -40,6 +42,18 @@ def scratch_cells() -> range:
 
 
 FIRST, SECOND, THIRD = scratch_cells()
+
+
+@contextmanager
+def confirming(page: Page) -> Iterator[None]:
+    """Answer "OK" to the page's questions. Otherwise, Playwright answers "Cancel"."""
+
+    def accept(dialog: Dialog) -> None:
+        dialog.accept()
+
+    page.on("dialog", accept)
+    yield
+    page.remove_listener("dialog", accept)
 
 
 class Reader:

@@ -6,7 +6,7 @@ from playwright.sync_api import expect
 
 from tests.browser import save_screenshot
 from tests.lab.browser.visitor import Visitor
-from tests.page.browser.reader import Reader
+from tests.page.browser.reader import Reader, confirming
 from tests.page.browser.test_edit_in_place import edit_and_run
 
 EDIT = """    def is_up_to_date(self, request):
@@ -30,7 +30,8 @@ def test_the_raft_lab_runs_an_edit_shows_its_error_and_restores_it(
     edit_and_run(listing, EDIT.format("Ture"), "Done")
     visitor.sees("return Ture", ".ll-error")
     visitor.sees("on line 2 of its listing", ".ll-error")
-    visitor.press("Restore the original code")
+    with confirming(visitor.page):
+        visitor.press("Restore the original code")
     visitor.sees("✓ Solved.")
     assert "Ture" not in listing.inner_text()
     assert reader.page.errors == []  # type: ignore[attr-defined]

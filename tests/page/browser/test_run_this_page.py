@@ -18,6 +18,7 @@ from tests.page.browser.reader import (
     THIRD,
     Reader,
     cells_on_page,
+    confirming,
 )
 from tests.page.chapters import NOT_COMPARED
 from tools.notebooks.files import all_notebooks, source_of
@@ -162,7 +163,8 @@ def test_undoing_an_edit_restores_the_stored_output(running: Reader) -> None:
     stored = running.output(FIRST)
     running.run(FIRST, "print('mine')")
     assert running.output(FIRST).strip() == "mine"
-    running.cell(FIRST).get_by_role("button", name="Restore original").click()
+    with confirming(running.page):
+        running.cell(FIRST).get_by_role("button", name="Restore original").click()
     assert running.output(FIRST) == stored
 
 
@@ -213,7 +215,8 @@ def test_edits_survive_a_reload_and_can_be_discarded(
     assert "You have edited 1 cell." in reader.status.inner_text()
     reader.open_editors()
     assert reader.editor(FIRST).inner_text() == "answer = 42"
-    reader.button("Restore the book").click()
+    with confirming(reader.page):
+        reader.button("Restore the book").click()
     assert (
         page.evaluate(
             "Object.keys(localStorage).filter(key => key.startsWith('lesson-edits'))"
@@ -241,7 +244,8 @@ def test_edits_of_two_tabs_are_both_kept(page: Page, reader: Reader) -> None:
     assert reader.editor(SECOND).inner_text() == "other = 'tab'"
     reader.open()
     reader.open_editors()
-    reader.button("Restore the book").click()
+    with confirming(reader.page):
+        reader.button("Restore the book").click()
     assert page.locator(".cell_input pre").nth(SECOND - 1).text_content() == original, (
         "what paper gets"
     )

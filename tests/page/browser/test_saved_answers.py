@@ -10,7 +10,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.browser import save_screenshot
-from tests.page.browser.reader import FIRST, Reader, cells_on_page
+from tests.page.browser.reader import FIRST, Reader, cells_on_page, confirming
 from tools.notebooks.files import source_of
 
 if TYPE_CHECKING:
@@ -52,7 +52,8 @@ def test_an_answer_is_only_deleted_after_a_question(
 ) -> None:
     expect(student.button("Restore the book")).to_be_hidden()
     student.write(FIRST, "experiment")
-    student.button("Restore the book").click()
+    with confirming(student.page):
+        student.button("Restore the book").click()
     restore = student.cell(ANSWER).get_by_role("button", name="Restore original")
     restore.click()  # Playwright answers "Cancel".
     student.open()

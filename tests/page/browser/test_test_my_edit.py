@@ -5,7 +5,7 @@ from __future__ import annotations
 from playwright.sync_api import Locator, Page, expect
 
 from tests.browser import save_screenshot
-from tests.page.browser.reader import TIMEOUT, Reader
+from tests.page.browser.reader import TIMEOUT, Reader, confirming
 
 RAFT = "notebooks/agreement/raft"
 
@@ -43,6 +43,7 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
     expect(cell.locator(".lesson-verdict")).to_be_in_viewport()
     expect(cell.locator(".lp-title")).to_have_text("Your edit")
     expect(cell.get_by_role("button", name="From the start")).to_be_visible()
+    expect(page.locator(".ll-overlay .ll-edit")).to_contain_text("a different run")
     save_screenshot(page, "test-my-edit.png")
 
     change(page, "bool(theirs)", "ours <= theirs")
@@ -50,6 +51,7 @@ def test_the_button_finds_a_violation_and_accepts_a_safe_edit(
     page.go_back()
     press(cell, "Test again", "No failure was found")
     expect(cell.locator("[data-outcome] p").last).to_contain_text("This is no proof")
+    expect(page.get_by_text("The lab shows a different run")).to_have_count(0)
     save_screenshot(page, "safe-edit.png")
     press(cell, "Search longer", "Running … Run ")
     cell.get_by_role("button", name="Stop").click()
@@ -73,7 +75,8 @@ def test_an_example_says_that_it_predates_an_edit_and_runs_in_place(
     expect(opening.locator(notices)).to_have_count(0)
     save_screenshot(page, "stopped-example.png")
 
-    listing.get_by_role("button", name="Restore original").click()
+    with confirming(page):
+        listing.get_by_role("button", name="Restore original").click()
     expect(notices).to_have_count(1)
     opening.get_by_role("button", name="Run again").click()
     expect(notices).to_have_count(0, timeout=TIMEOUT)
@@ -90,6 +93,8 @@ def test_a_change_that_spans_two_listings_is_made_and_undone(
     change(page, "def modulo_owner(", "VNODES = 8\ndef modulo_owner(")
     press(above, "Run", "now use your version")
     expect(below).to_contain_text("now use your version")
-    press(above, "Restore original", "run the others too")
-    press(below, "Restore original", "The book’s code is back in use")
+    with confirming(page):
+        press(above, "Restore original", "run the others too")
+    with confirming(page):
+        press(below, "Restore original", "The book’s code is back in use")
     expect(above).to_contain_text("The book’s code is back in use")

@@ -195,6 +195,20 @@ def test_a_lab_recovers_from_a_slow_start_and_an_endless_loop(
     page.locator(".jp-LinkedOutputView .ll[data-state=live]").wait_for()
 
 
+def test_after_a_restart_a_lab_says_to_run_its_cell(page: Page, lab: str) -> None:
+    student = Student(page, f"{lab}/lab/tree/four.ipynb?reset")
+    visitor = student.run_lab()
+    visitor.press("Pause")
+    student.panel("sessionContext.restartKernel()")
+    student.wait_for_kernel()
+    for _ in range(2):
+        visitor.button("Crash leader").click()
+        visitor.sees("The kernel has restarted or stopped. Run this cell again.")
+        assert page.locator(".ll-notice button").is_hidden()
+    save_screenshot(page, "restarted-lab.png")
+    student.run_lab().press("Crash leader")
+
+
 def test_a_report_is_styled_and_includes_its_player(page: Page, lab: str) -> None:
     run_cell(page, f"{lab}/doc/tree/two.ipynb")
     report = page.locator(".jp-OutputArea-output .lesson-report")

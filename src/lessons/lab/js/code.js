@@ -137,6 +137,7 @@ export class ErrorPanel {
   }
 
   update(error) {
+    const isNew = this.el.hidden;
     this.el.hidden = !error;
     if (!error) return;
     const { host, code, isEdited } = this.lab;
@@ -155,5 +156,6 @@ export class ErrorPanel {
         button("Start again", () => this.lab.act({ do: "again" })),
       ),
     );
+    if (isNew && this.lab.root.contains(document.activeElement)) this.el.scrollIntoView({ block: "nearest" });
   }
 }

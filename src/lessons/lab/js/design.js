@@ -3,6 +3,7 @@
 import { html, same, setAttribute, setText } from "./dom.js";
 
 const CAVEAT = "The explanations describe the book’s code, not your edit.";
+const OTHER_RUN = "Your edit failed its test. The lab shows a different run, in which it may do no harm.";
 const unchanged = (extent) =>
   `Your edit made no difference to the lab’s run ${extent}: it may need other actions, or the lab may override it.`;
 
@@ -21,8 +22,10 @@ export class DesignSelector {
 
   update({ designs: { options, selected }, edit }) {
     const output = edit?.printed.length && !this.lab.code.isOpen ? " Code shows what you printed." : "";
-    const note = edit?.unchanged ? `${unchanged(edit.unchanged)} ${CAVEAT}` : CAVEAT;
-    setText(this.note, edit ? note + output : "");
+    const notes = edit ? [CAVEAT + output] : [];
+    if ((edit || this.lab.hasUnseenEdit) && this.lab.host.listings?.hasFailedTest) notes.unshift(OTHER_RUN);
+    else if (edit?.unchanged) notes.unshift(unchanged(edit.unchanged));
+    setText(this.note, notes.join(" "));
     if (this.lab.hasUnseenEdit) {
       options = [...options, { label: "Your edit", parameters: {}, edit: true, tone: "new" }];
       selected = options.length - 1;

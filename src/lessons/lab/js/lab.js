@@ -9,9 +9,10 @@ import { Strip } from "./challenges.js";
 import { CodePanel, ErrorPanel } from "./code.js";
 import { Demo } from "./demo.js";
 import { DesignSelector } from "./design.js";
-import { button, freshId, html, prefersCalm, setAttribute, setText, sleep } from "./dom.js";
+import { freshId, html, prefersCalm, setAttribute, setText, sleep } from "./dom.js";
 import { Popup } from "./menu.js";
 import { More } from "./more.js";
+import { Notice } from "./notice.js";
 import { Picture } from "./picture.js";
 import { Timeline, patched } from "./timeline.js";
 
@@ -31,7 +32,8 @@ const AIMING_SPEED = 1 / 8;
  * `host` connects a lab to Python. It has `start(report)`, `request(request, options)`,
  * `restoreCode()`, and optionally `interrupt()`, `onChange(changes)`, `hasLinks`,
  * `startsByItself`, an `invitation` to show before Python starts, and a page's `overlay`,
- * `listings` and `introduction`. A notebook has its own `minScale`, and a notice `whenBusy`.
+ * `listings` and `introduction`. A notebook has its own `minScale`, a notice `whenBusy`,
+ * and a `failure` once its kernel has gone.
  *
  * `present` is Python's latest display. `display` is the one on screen, which differs
  * while the reader looks at an earlier moment.
@@ -66,9 +68,7 @@ export class Lab {
     this.demo = new Demo(this);
     this.timeline = new Timeline(this);
     this.design = new DesignSelector(this);
-    this.noticeText = html("span", { role: "status" });
-    this.noticeButton = button("", () => this.onNotice(), "quiet");
-    this.notice = html("p", { class: "ll-notice" }, this.noticeText, this.noticeButton);
+    this.notice = new Notice(this);
     this.clock = html("span", { class: "ll-clock", role: "timer", "aria-label": "Simulated time" });
     this.stage = html("div", { class: "ll-stage" }, this.doc.clock && this.clock, this.picture.el, this.error.el);
     this.root = html(
@@ -82,7 +82,7 @@ export class Lab {
       !this.doc.small && this.strip.el,
       this.stage,
       this.design.note,
-      html("div", { class: "ll-run" }, this.design.el, this.timeline.el, this.notice),
+      html("div", { class: "ll-run" }, this.design.el, this.timeline.el, this.notice.el),
       this.bar.story,
       this.bar.el,
       this.code.el,
@@ -95,6 +95,7 @@ export class Lab {
 
   listen() {
     this.listening = new AbortController();
+    this.notice.listen(this.listening.signal);
     const dismiss = ({ target }) => this.popup.el.contains(target) || this.popup.close();
     document.addEventListener("pointerdown", dismiss, { signal: this.listening.signal });
     this.root.addEventListener("keydown", (event) => {
@@ -146,6 +147,7 @@ export class Lab {
     if (hasChanged && !this.isLive) this.showRecorded(0);
     if (hasChanged && this.isStarted) this.send({ do: "resize", width, drag: "resize" });
     this.picture.fit();
+    this.notice.place();
     this.animate();
   }
 
@@ -435,16 +437,11 @@ export class Lab {
 
   /** Say why nothing is moving, and offer the way on. */
   showNotice() {
-    const [text = "", label = "", handler] = this.currentNotice();
-    this.onNotice = handler;
-    setText(this.noticeText, text);
-    setText(this.noticeButton, label);
-    setAttribute(this.noticeButton, "hidden", label ? null : "");
-    setAttribute(this.notice, "hidden", text ? null : "");
-    this.notice.classList.toggle("is-failed", label === "Continue");
+    this.notice.show(this.currentNotice(), Boolean(this.progress) && !this.isLive);
   }
 
   currentNotice() {
+    if (this.host.failure) return [this.host.failure];
     const isStuck = this.requestedAt && performance.now() - this.requestedAt > 1000 * STUCK_AFTER;
     if (isStuck && this.host.listings?.page.isTesting)
       return ["Your edit is being tested.", "Stop it", this.host.interrupt];

@@ -13,9 +13,18 @@ export function render({ model, el }) {
     else waiting.get(id)?.onProgress?.({ done });
   };
   const request = (body, { onProgress } = {}) =>
-    new Promise((resolve) => {
+    new Promise((resolve, reject) => {
       const id = freshId();
-      const send = () => model.send({ id, request: body });
+      const send = () => {
+        try {
+          model.send({ id, request: body });
+          host.failure = "";
+        } catch {
+          host.failure = "The kernel has restarted or stopped. Run this cell again.";
+          reject(new Error(host.failure));
+          finish();
+        }
+      };
       // A kernel discards its queue when a cell fails.
       const retry = body.open && setInterval(send, RETRY_INTERVAL);
       const finish = (reply) => {
@@ -46,7 +55,11 @@ export function render({ model, el }) {
     minScale: { wide: 2 / 3 }, // a small laptop's pane would otherwise hide a quarter of the picture
     start: async (report) => report("Waiting for the kernel. If it is idle, run this cell again."),
     whenBusy: ["Python is busy. To stop it, use Interrupt Kernel.", "Stop waiting", abandon],
-    restoreCode: () => request({ restore: true }).then(() => lab.send({ do: "release" })),
+    restoreCode: () =>
+      request({ restore: true }).then(
+        () => lab.send({ do: "release" }),
+        ({ message }) => lab.report(message),
+      ),
     request,
     onChange,
   };

@@ -48,13 +48,8 @@ export class Cell {
     this.main = button("Edit and run", () => (this.editor ? this.page.runOne(this) : this.page.openOne(this)));
     this.stop = button("Stop", () => this.page.interrupt(), { hidden: true });
     this.status = html("span", { class: "lesson-cell-status" });
-    this.reset = button("Restore original", () => this.askToRestore(), { hidden: true });
+    this.reset = button("Restore original", () => this.page.askToRestore([this]), { hidden: true });
     this.input.append(html("div", { class: "lesson-cell-tools" }, this.main, this.status, this.stop, this.reset));
-  }
-
-  askToRestore() {
-    if (!this.exercise || window.confirm("Delete your answer, and restore the starter code?"))
-      this.page.restore([this]);
   }
 
   /** Show or remove the warning that the code is in this tab only. Unlike the status, it outlasts a run. */
@@ -104,7 +99,8 @@ export class Cell {
       { key: "Mod-Enter", run: () => (this.page.runOne(this), true) },
     ];
     const label = `Code of cell ${this.number}`;
-    this.editor = editorOf(code, { text: this.text, label, keys, onChange: (text) => this.edited(text) });
+    const original = this.exercise ? null : this.original; // every line of an answer is new
+    this.editor = editorOf(code, { text: this.text, original, label, keys, onChange: (text) => this.edited(text) });
     this.main.textContent = "Run";
     this.main.className = "lesson-cell-run";
     this.main.setAttribute("aria-label", `Run cell ${this.number}`);
@@ -217,7 +213,9 @@ export class Cell {
     this.element.setAttribute("aria-busy", "true");
     try {
       this.say("Starting Python …");
-      await python.start();
+      const onLoad = () => this.say(`Starting Python … ${Math.round(100 * python.progress)}% loaded`);
+      python.addEventListener("progress", onLoad);
+      await python.start().finally(() => python.removeEventListener("progress", onLoad));
       this.say("Running …");
       const onProgress = ({ printed, needed }) => {
         if (needed) this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);

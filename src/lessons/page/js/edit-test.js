@@ -58,11 +58,11 @@ async function testSuggestion(cell, letter, tools, result) {
 
 async function testEdit(cell, test, effort) {
   const { page } = cell;
-  if (page.isTesting) return;
+  if (page.isTesting) return cell.say("A test is already running. Try again when it has finished.");
   if (!page.listings.isEdited) return cell.say("Change a line of a listing first, then press Test my edit.");
   page.isTesting = true;
   try {
-    const broken = await page.listings.apply();
+    const broken = await page.applyBefore(cell);
     if (broken) return broken === cell ? undefined : page.blame(cell, broken);
     const source = test.original.replace(CALL, `$&, effort=${effort}`);
     cell.show(null);

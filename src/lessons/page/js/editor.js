@@ -1,5 +1,8 @@
 /** The code editor, which is downloaded when it is first needed. */
 
+import { trackChanges } from "./changes.js";
+
+const KEYS_HELP = "Shift Enter runs the cell. Escape, then Tab, leaves it.";
 const here = document.currentScript.src;
 
 export const loadEditor = () => import(new URL("vendor/codemirror.js", here).href);
@@ -39,10 +42,15 @@ function tabKey({ EditorView, Prec, keymap, indentWithTab }) {
   return [Prec.highest(EditorView.domEventHandlers(handlers)), keymap.of([binding])];
 }
 
-export function editorOf(code, { text, label, onChange, keys }) {
+/** Create an editor. It marks the differences from the `original`, unless that is null. */
+export function editorOf(code, { text, original, label, onChange, keys }) {
   const { EditorView, EditorState } = code;
+  const changes = original === null ? { extensions: [], describe: () => [] } : trackChanges(code, original);
   const extensions = [
     code.lineNumbers(),
+    changes.extensions,
+    // The cell's buttons stay at the bottom of the window, and must not cover the cursor.
+    EditorView.scrollMargins.of(({ dom }) => ({ bottom: dom.parentElement?.nextElementSibling?.offsetHeight ?? 0 })),
     code.highlightActiveLine(),
     code.history(),
     code.drawSelection(),
@@ -57,11 +65,11 @@ export function editorOf(code, { text, label, onChange, keys }) {
     code.Prec.highest(code.keymap.of(keys)),
     code.keymap.of([...code.closeBracketsKeymap, ...code.defaultKeymap, ...code.historyKeymap]),
     tabKey(code),
-    EditorView.contentAttributes.of({
+    EditorView.contentAttributes.of(({ state }) => ({
       "aria-label": label,
       tabindex: "0", // axe-core requires scrollable regions to be focusable
-      "aria-description": "Shift Enter runs the cell. Escape, then Tab, leaves it.",
-    }),
+      "aria-description": [KEYS_HELP, ...changes.describe(state)].join(" "),
+    })),
     EditorView.updateListener.of((update) => update.docChanged && onChange(update.state.doc.toString())),
   ];
   return new EditorView({ doc: text, extensions });

@@ -4,6 +4,7 @@ import { button, html } from "./dom.js";
 import { loadEditor } from "./editor.js";
 
 const python = globalThis.LessonPython;
+const FAILED = "[data-outcome=violated], [data-outcome=raised], [data-outcome=stalled]";
 
 /** Sends the event "lessons:code-changed" to the document whenever a lab must start again. */
 export class Listings {
@@ -20,7 +21,7 @@ export class Listings {
       for (const cell of this.cells) cell.applied = cell.original;
       this.announced = null;
     });
-    document.addEventListener("lessons:restore-code", () => page.restore(this.cells));
+    document.addEventListener("lessons:restore-code", () => page.askToRestore(this.cells));
   }
 
   /** The code that Python has, or with another `key` the "original" code or the reader's "text". */
@@ -52,6 +53,12 @@ export class Listings {
 
   get isEdited() {
     return this.cells.some((cell) => cell.isEdited);
+  }
+
+  /** Whether the page shows a failure that Test my edit has found in the code that is now in use. */
+  get hasFailedTest() {
+    const tests = this.page.cells.filter((cell) => cell.tester || cell.original.includes("check_edit("));
+    return tests.some(({ output, ranWith }) => output?.querySelector(FAILED) && ranWith === this.version());
   }
 
   /** Move the listings into the lab's panel, and make them editable. There is only ever one editor for each. */

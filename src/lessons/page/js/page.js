@@ -94,6 +94,7 @@ export class Page {
       if (!cell.editor) {
         const size = python.state === "asleep" ? ` The first run downloads Python (${megabytes(python.size)}).` : "";
         edits.read();
+        cell.say("Loading the editor …");
         cell.open(await loadEditor());
         cell.say(`Change the code, then press Run or Control + Enter.${size}`);
       }
@@ -186,11 +187,8 @@ export class Page {
   async runOne(cell, goOn = false) {
     const next = this.cells.slice(cell.number).find((each) => each.editor || !each.input.closest("details.hide"));
     if (goOn && next && !cell.exercise && !cell.placeholder) this.openOne(next);
-    cell.say("Running your edited listings first …");
-    cell.stop.hidden = false;
     const listings = this.listings.cells.filter((each) => !cell.magic || each.number <= cell.number);
-    const broken = await this.listings.apply(listings, cell);
-    cell.stop.hidden = true;
+    const broken = await this.applyBefore(cell, listings, cell);
     const hasRun = cell.magic && (!broken || broken === cell || broken.isWaiting);
     if (broken && !hasRun) this.blame(cell, broken);
     else if (!hasRun) await cell.run(this.above(cell));
@@ -198,9 +196,19 @@ export class Page {
     this.report(broken ?? cell);
   }
 
+  /** Call `Listings.apply`, and show the wait and a Stop button in the cell that is waiting. */
+  async applyBefore(cell, listings, chosen) {
+    cell.say("Running your edited listings first …");
+    cell.stop.hidden = false;
+    const broken = await this.listings.apply(listings, chosen);
+    cell.stop.hidden = true;
+    return broken;
+  }
+
   blame(cell, broken) {
     const link = button("Go to the listing", () => this.openOne(broken));
-    cell.say("Not run, because an edited listing failed. ", link);
+    if (broken.failed instanceof Error) cell.say(`Not run. ${broken.failed.message} `, link);
+    else cell.say("Not run, because an edited listing failed. ", link);
   }
 
   /** Mark the outputs that predate an edit, without moving the line in which the reader is typing. */
@@ -270,8 +278,8 @@ export class Page {
   /** Save the chapter's notebook, with the reader's edits. */
   async download() {
     const source = this.sourceLink.href;
-    if (location.protocol === "file:") return this.say("To download a notebook, open the book from a web server.");
     try {
+      if (location.protocol === "file:") throw new Error("open the book from a web server first");
       const response = await fetch(source, { cache: "no-cache" });
       if (!response.ok) throw new Error(`the server replied with status ${response.status}`);
       const notebook = await response.json();
@@ -302,19 +310,31 @@ export class Page {
     this.listings.announce();
   }
 
+  /** Restore these cells if the reader agrees to lose their changes. Return whether they did. */
+  askToRestore(cells) {
+    const edited = cells.filter((cell) => cell.isEdited);
+    const question = edited.some((cell) => cell.exercise)
+      ? "Delete your answer, and restore the starter code?"
+      : `Delete your changes to ${plural(edited.length, "cell")}, and restore the book’s code?`;
+    if (edited.length && !window.confirm(question)) return false;
+    this.restore(cells);
+    return true;
+  }
+
   discardAll() {
-    this.say("The book’s code has been restored. Your answers are unchanged.");
+    if (!this.askToRestore(this.bookCells)) return;
+    this.say("The book’s code has been restored. Your answers to exercises are unchanged.");
     (this.live ? this.all : this.first).focus();
-    this.restore(this.bookCells);
   }
 
   async load(names, cell) {
-    this.say(`Loading ${names.join(", ")} …`);
+    const say = (text) => [this, cell].forEach((place) => place.say(text));
+    say(`Loading ${names.join(", ")} …`);
     try {
       await python.load(names);
       await this.runOne(cell);
     } catch (error) {
-      this.say(error.message);
+      say(error.message);
     }
   }
 }

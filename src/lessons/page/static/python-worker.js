@@ -3,7 +3,8 @@
  * package, and handles opaque JSON requests one at a time.
  *
  * It receives {boot: {folder, pyodide, lock, book, wheels, sizes, bytes}, buffer}, {number, request},
- * {number, packages} and {stop: number}. It sends {loaded}, {ready}, {failed}, {number, update} and {number, answer}.
+ * {number, packages} and {stop: number}. It sends {loaded}, {ready}, {failed}, {crashed}, {number, update}
+ * and {number, answer}.
  */
 
 import { Bytecode, addFiles, fetchBook } from "./python-files.js";
@@ -50,6 +51,8 @@ async function boot({ folder, pyodide, lock, book, wheels, sizes, bytes }, buffe
     stderr: () => {},
   });
   [python] = await Promise.all([loading, files]);
+  // After a fatal error, such as an overflow of the browser's stack, the running request may never settle.
+  python._api.on_fatal = (error) => postMessage({ crashed: String(error?.message || error) });
   if (buffer) python.setInterruptBuffer(buffer);
   answer = python.pyimport("lessons.page.browser").serve(python.toPy(wheels), (name) => download(name, home));
   bytecode.save(python.FS);

@@ -144,6 +144,11 @@
       this.dispatchEvent(new Event("ended"));
     }
 
+    #crash(cause) {
+      const hint = /call stack|recursion/i.test(cause) ? " Look for a function that calls itself without end." : "";
+      this.#end(new Error(`Python has crashed (${cause}), so all variables are lost.${hint} It restarts when you run code.`));
+    }
+
     #become(state) {
       this.state = state;
       this.dispatchEvent(new Event("state"));
@@ -162,7 +167,7 @@
       worker.onmessage = ({ data }) => this.#onMessage(data);
       worker.onerror = ({ message }) => {
         if (this.state === "starting") boot.reject(new Error(message || `${script} could not be loaded`));
-        else this.#end(new Error(`Python has ended: ${message}. Running a cell restarts it.`));
+        else this.#crash(message);
       };
       worker.postMessage({ boot: { ...files, folder: new URL(files.folder, root).href }, buffer: this.#buffer });
       return ready
@@ -186,12 +191,13 @@
       return Promise.reject(error);
     }
 
-    #onMessage({ loaded, ready, number = 0, update, answer, stopped, failed }) {
+    #onMessage({ loaded, ready, number = 0, update, answer, stopped, failed, crashed }) {
       const waiting = this.#waiting.get(number);
       if (loaded !== undefined) {
         this.progress = loaded;
         this.dispatchEvent(new Event("progress"));
       } else if (update) waiting?.onProgress?.(JSON.parse(update));
+      else if (crashed) this.#crash(crashed);
       else if (ready) waiting?.resolve();
       else if (stopped) waiting?.reject(new Stopped("Stopped before it began."));
       else if (failed) waiting?.reject(new Error(failed));
