@@ -1,4 +1,4 @@
-"""Edit a listing as a reader does, and find the edits that a page suggests."""
+"""Edit a listing as a reader does, and find the edits that a case study suggests."""
 
 from __future__ import annotations
 
@@ -15,7 +15,7 @@ from lessons.classroom.sections import selected_text
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of
 
-SUGGESTION = re.compile(r"[Ii]n `([\w.]+)`, replace `([^`]+)` with `([^`]+)`")
+SUGGESTION = re.compile(r"In \[`([\w.]+)`\]\(#\S+\), replace `([^`]+)` with `([^`]+)`")
 
 
 @contextmanager

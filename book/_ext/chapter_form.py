@@ -7,6 +7,7 @@
 - A lab extends into the margin.
 - A short formula, or a number with its unit, stays on one line.
 - A link to the glossary is resolved, and carries the first sentence of the definition.
+- A link from a definition's name to a heading leads to its listing in that section.
 - A link to a project's README leads to the page that includes it.
 - A link to the bibliography leads to its entry, and keeps the work's title.
 """
@@ -63,6 +64,29 @@ def shape(app: Sphinx, doctree: nodes.document) -> None:
             caption_listing(element)
         elif is_cell(element) and 'class="lesson-lab"' in element.astext():
             element["classes"].append("full-width")
+
+
+def link_to_listings(app: Sphinx, doctree: nodes.document) -> None:
+    """Retarget links such as ``[`Ring.owner`](#The-ring)``, which suit Jupyter.
+
+    A link whose section has no such listing is left to MyST, which warns about it.
+    """
+    sections = {
+        re.sub(r"\s", "-", section[0].astext()): section
+        for section in doctree.findall(nodes.section)
+    }
+    for link in list(doctree.findall(addnodes.pending_xref)):
+        section = sections.get(link["reftarget"].removeprefix("#"))
+        if section is None or link.next_node(nodes.literal) is None:
+            continue
+        owner = link.astext().partition(".")[0]
+        for cell in filter(is_cell, section.children):
+            if re.search(rf"^class {owner}\b", code_of(cell), re.MULTILINE):
+                assert isinstance(cell, nodes.Element)
+                anchor = nodes.make_id(f"listing {owner}")
+                cell["ids"] = [anchor]
+                link.replace_self(nodes.reference("", "", *link.children, refid=anchor))
+                break
 
 
 def join_formulas(app: Sphinx, doctree: nodes.document) -> None:
@@ -215,6 +239,7 @@ def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.connect("source-read", link_to_projects)
     app.connect("doctree-read", shape, priority=900)
+    app.connect("doctree-read", link_to_listings, priority=900)
     app.connect("doctree-read", join_formulas, priority=901)
     app.add_post_transform(GlossaryLinks)
     app.add_post_transform(CitationLinks)

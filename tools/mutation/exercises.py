@@ -10,11 +10,13 @@ from functools import partial
 from random import Random
 from zlib import crc32
 
+from lessons import classroom
 from lessons.classroom.exercise import FIXED_SEED, Exercise, files, read
 from tools.mutation.mutant import Change, Mutant, changes
 
 MAX_MUTANTS = 10  # Of one exercise.
 SECONDS = 5
+SEARCH_SECONDS = 60  # For "Write it yourself".
 COMPARISONS: dict[type[ast.cmpop], ast.cmpop] = {
     ast.Lt: ast.LtE(),
     ast.LtE: ast.Lt(),
@@ -77,7 +79,8 @@ def mutants(chapter: str) -> Iterator[Mutant]:
         candidates.sort(key=lambda change: crc32(change.name.encode()))
         for change in candidates[:MAX_MUTANTS]:
             test = partial(failing_check, exercise, change)
-            yield Mutant(f"{path.stem}: {change.name}", version, test, SECONDS)
+            seconds = SEARCH_SECONDS if exercise.function else SECONDS
+            yield Mutant(f"{path.stem}: {change.name}", version, test, seconds)
 
 
 def failing_check(exercise: Exercise, change: Change) -> str | None:
@@ -93,4 +96,8 @@ def failing_check(exercise: Exercise, change: Change) -> str | None:
             check()
     except Exception:
         return running
+    if exercise.function and not classroom.check(
+        exercise.name, attempt, seed=FIXED_SEED
+    ):
+        return "the search"
     return None

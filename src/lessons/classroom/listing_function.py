@@ -21,7 +21,6 @@ from lessons.classroom.editing import substituted, versions
 from lessons.classroom.excerpt import names_read, with_imports
 from lessons.classroom.sections import IMPORTS, Edit, names_bound_by, selected_text
 from lessons.node.awaits import check_awaits
-from lessons.trace.edits import EDITED
 
 Function = Callable[..., Any]
 ANSWER = "your_function"  # The name by which the listing calls an attempt.
@@ -87,7 +86,7 @@ class ListingFunction:
             substituted(self.chapter, edit.applied_to(self._listing)) as module,
             self.adapted(attempt) as function,
         ):
-            vars(module)[ANSWER] = _marked_as_edit(function)
+            vars(module)[ANSWER] = function
             yield
 
     @contextmanager
@@ -152,16 +151,4 @@ def _copy(function: FunctionType, names: dict[str, Any]) -> FunctionType:
         function.__code__, names, None, function.__defaults__, function.__closure__
     )
     copy.__kwdefaults__ = function.__kwdefaults__
-    return copy
-
-
-def _marked_as_edit(function: Function) -> Function:
-    """Return a copy whose own lines a report quotes if they raise an exception."""
-    if not isinstance(function, FunctionType):
-        return function
-    file = f"your answer{EDITED}"
-    lines = linecache.getlines(function.__code__.co_filename)
-    linecache.cache[file] = (0, None, lines, file)
-    copy = _copy(function, function.__globals__)
-    copy.__code__ = function.__code__.replace(co_filename=file)
     return copy

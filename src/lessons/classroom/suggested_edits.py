@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Mapping
+from copy import deepcopy
 from dataclasses import dataclass, field, replace
 from textwrap import dedent
 from typing import Any
@@ -15,6 +16,8 @@ from lessons.classroom.report import Displayable
 from lessons.classroom.sections import Edit
 from lessons.classroom.show import framed, highlight
 from lessons.viz.markdown_html import code
+from lessons.viz.player import Player
+from lessons.viz.player_data import PlayerData
 
 
 @dataclass(frozen=True, repr=False)
@@ -87,4 +90,25 @@ def check_substitute(chapter: str) -> EditReport:
     # A view recognises messages by their classes, so it has to be imported afresh.
     report = check_edit(chapter, **declaration(chapter, "questions", "EDITS").view)
     sentences = [each for each in report.sentences if "`check_edit`" not in each]
-    return replace(report, sentences=sentences)
+    player = report.failing_run and _RenderedPlayer(report.failing_run.scene)
+    return replace(report, sentences=sentences, diff="", failing_run=player)
+
+
+class _RenderedPlayer(Player):
+    """Draws its runs at once, because a picture may call the substituted code."""
+
+    def __init__(self, scene: PlayerData) -> None:
+        super().__init__(scene)
+        self._document = scene.document()
+        self._html = super().html()
+        self._text = super().text()
+
+    @property
+    def document(self) -> dict[str, Any]:
+        return deepcopy(self._document)
+
+    def html(self) -> str:
+        return self._html
+
+    def text(self) -> str:
+        return self._text

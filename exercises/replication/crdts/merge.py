@@ -1,0 +1,72 @@
+"""Merge two OR-Sets.
+
+Return a new `ORSet(entries, context)` that keeps every addition which neither side has
+removed. Change neither `self` nor `other`.
+
+- `entries` is a `frozenset`. Each entry has an `element` and a dot, which consists of
+  its `replica` and `counter`.
+- `context` maps each replica to the highest counter seen. `self.has_seen(entry)` says
+  whether it covers an entry's dot.
+- `pointwise_max(first, second)` takes the larger number for each replica.
+"""
+
+from collections.abc import Callable, Iterator
+from random import Random
+from typing import Any
+
+from lessons.classroom import ListingFunction, expect_call
+from lessons.minimal.crdts import (
+    ORSet,
+)
+
+FUNCTION = ListingFunction("replication/crdts", "ORSet.merge")
+LEVEL = 2
+MINUTES = 15
+HINTS = [
+    "If only one side has an entry, the other has either removed it or never seen it."
+    " Its context tells you which.",
+    "Compare entries, not elements. The same element can be added twice, and a "
+    "removal affects only the additions that it has observed.",
+]
+
+
+def merge(self, other: ORSet) -> ORSet: ...
+
+
+stub = merge
+solution = FUNCTION.original()
+BUGS = {
+    "takes the union": FUNCTION.changed("self.entries & other", "self.entries | other"),
+    "drops shared entries": FUNCTION.changed(
+        "self.entries & other.entries", "frozenset()"
+    ),
+    "keeps its own context": FUNCTION.changed(
+        "pointwise_max(self.context, other.context)", "self.context"
+    ),
+}
+SUBTLE_BUGS = {
+    "overwrites the context": FUNCTION.changed(
+        "pointwise_max(self.context, other.context)", "self.context | other.context"
+    ),
+}
+
+
+def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
+    items = ["milk", "eggs", "tea", "jam", "rice", "salt", "soap"]
+    first, second, third = rng.sample(items, 3)
+    shared = ORSet().add("a", first)
+
+    def expect(one: ORSet, other: ORSet, merged: ORSet) -> None:
+        expect_call(attempt, one, other, returns=merged)
+        expect_call(attempt, other, one, returns=merged)
+
+    def the_additions_of_both_sides_are_kept() -> None:
+        ours = shared.add("b", second)
+        expect(ours, shared.add("c", third), ours.add("c", third))
+
+    def a_removed_entry_stays_removed() -> None:
+        removed = shared.remove(first)
+        expect(shared, removed, removed)
+
+    yield the_additions_of_both_sides_are_kept
+    yield a_removed_entry_stays_removed
