@@ -287,7 +287,9 @@ def test_a_notebook_that_fails_is_left_as_it_was(tmp_path: Path) -> None:
 
 def test_every_stored_exercise_is_still_to_be_attempted() -> None:
     for path in all_notebooks():
-        assert "sample check" not in path.read_text("utf8"), path.stem
+        text = path.read_text("utf8")
+        for words in ("sample check", "fails a plain example", "passes the examples"):
+            assert words not in text, path.stem
 
 
 def test_a_missing_library_does_not_erase_a_stored_output() -> None:

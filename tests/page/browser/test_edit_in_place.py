@@ -41,7 +41,7 @@ def test_an_exercise_is_solved_in_place_and_stays_solved(
     page: Page, reader: Reader
 ) -> None:
     reader.open(RING)
-    exercise = page.locator(".lesson-exercise").first
+    exercise = page.locator("#exercises .lesson-exercise").first
     exercise.locator("summary").first.click()
     cell = exercise.locator("div.cell:not(.tag_hide-input)")
     check = "\nfrom lessons.classroom import check\ncheck('hash_ring/monotonicity', {})"
@@ -61,7 +61,7 @@ def test_an_exercise_is_solved_in_place_and_stays_solved(
     key = "lessons:challenges:partitioning/hash_ring"
     page.evaluate("([key, text]) => localStorage.setItem(key, text)", [key, record])
     reader.open("book/curriculum")
-    label = "Solved: 1 of 4 exercises, 2 of 3 challenges"
+    label = "Solved: 1 of 5 exercises, 2 of 3 challenges"
     expect(page.locator(".curriculum").get_by_title(label)).to_have_text("✓ 3")
     expect(page.locator(".bd-links").get_by_title(label)).to_have_count(1)
 

@@ -16,7 +16,7 @@ from tests.page.browser.engines import Engine, firefox, webkit
 
 RING = "notebooks/partitioning/hash_ring.html"
 LAB = "document.querySelector('.ll:not(.is-small)')"
-EXERCISE = "document.querySelector('.lesson-exercise div.cell:not(.tag_hide-input)')"
+EXERCISE = "document.querySelector('#exercises div.cell:not(.tag_hide-input)')"
 SOLVED = "✓ Solved."
 
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from playwright.sync_api import Locator, Page, expect
 
+from lessons.classroom.exercise import find
 from tests.browser import save_screenshot
 from tests.page.browser.reader import TIMEOUT, Reader, confirming
 
@@ -98,3 +99,40 @@ def test_a_change_that_spans_two_listings_is_made_and_undone(
     with confirming(page):
         press(below, "Restore original", "The book’s code is back in use")
     expect(above).to_contain_text("The book’s code is back in use")
+
+
+def test_a_suggested_edit_and_a_written_function_ignore_the_readers_edit(
+    page: Page, reader: Reader
+) -> None:
+    page.set_viewport_size({"width": 1366, "height": 640})
+    reader.open("notebooks/agreement/paxos")
+    listing = change(page, "self.vote = vote", "self.vote = misspelt")
+    press(listing, "Run", "now use your version")
+    safe, unsafe = page.locator("[data-suggested]").all()
+    press(safe, "Test edit A", "Running … Run ")
+    press(safe, "Stop", "Stopped")
+    press(unsafe, "Test edit B", "ConsensusAgreement is violated")
+    expect(unsafe.locator(".lesson-verdict")).to_be_in_viewport()
+    save_screenshot(page, "suggested-edit.png")
+
+    exercise = page.locator("#write-it-yourself")
+    exercise.locator("summary").first.click()
+    cell = exercise.locator("div.cell:not(.tag_hide-input)")
+    cell.get_by_role("button", name="Edit and run").click()
+    right = find("paxos/on_accept").solution_source()
+    wrong = right.replace("save(request.ballot", "save(self.promised")
+    call = "from lessons.classroom import check\ncheck('paxos/on_accept', on_accept)"
+    for code, verdict in ((wrong, "act differently"), (right, "and the search")):
+        expect(exercise.get_by_role("img", name="Solved")).to_have_count(0)
+        cell.locator(".cm-content").press("Control+A")
+        page.keyboard.insert_text(f"{code}\n{call}")
+        press(cell, "Run", verdict)
+    expect(exercise.get_by_role("img", name="Solved")).to_be_visible()
+    press(listing, "Test my edit", "NameError")
+    assert page.errors == []  # type: ignore[attr-defined]
+
+
+def test_a_case_studys_edit_links_to_its_listing(page: Page, reader: Reader) -> None:
+    reader.open("notebooks/cases/traffic_surge")
+    page.get_by_role("link", name="Queueing.__init__").click()
+    expect(page.locator('[data-magic$=" Queueing"]')).to_be_in_viewport()
