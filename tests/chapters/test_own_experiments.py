@@ -41,7 +41,7 @@ def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
         assert old in cell
         cell = cell.replace(old, new)
     name = full_name(chapter) or chapter
-    names = dict(vars(import_module(listing_module(name))))
+    names = dict(vars(import_module(listing_module(name))), __name__="__main__")
     code = sources(chapter, "code")
     for step in prerequisites(code[: code.index(original)], original):
         if not step.source.startswith(MAGIC):
@@ -94,6 +94,12 @@ def test_the_picture_shows_the_experiment(
     names = adapted(chapter, changes)
     picture = declaration(full_name(chapter) or chapter, "view", view)
     assert drawn in str(play(names["sim"].trace, **picture).scene.document())
+
+
+@pytest.mark.parametrize("chapter", ["raft", "message_queue"])
+def test_a_client_that_hides_its_acknowledgements_is_refused(chapter: str) -> None:
+    with pytest.raises(ProtocolUsageError, match="no node watches 'acknowledged'"):
+        adapted(chapter, {'watched = ("acknowledged",)': "pass"})
 
 
 def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:

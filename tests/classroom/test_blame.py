@@ -51,7 +51,7 @@ def test_an_error_in_an_unchanged_function_names_the_changed_call() -> None:
 
 def test_a_function_without_source_is_blamed_wherever_its_file_is() -> None:
     cell: dict[str, Any] = {"__name__": "__main__"}
-    exec(compile("def mine(): 1 / 0", "/home/study/cell.py", "exec"), cell)
+    exec(compile("def mine(): 1 / 0", "my/study/cell.py", "exec"), cell)
     with edited(*COMPARISON, "mine()"):
         assert listing_line(error_of_raft(mine=cell["mine"])) == "in `mine`"
 

@@ -186,3 +186,11 @@ def test_a_long_failing_run_gives_way_to_a_short_one() -> None:
     assert report.name == "ElectionSafety"
     assert report.failing_run
     assert max(map(len, report.failing_run.scene.traces)) < 500
+
+
+def test_a_property_that_saw_nothing_is_not_listed() -> None:
+    def Blind(sim: Simulation) -> bool:
+        return not sim.state.watching("lost")
+
+    found = report("True", Sweep(cluster, 1.0, [Blind, Elects]))
+    assert "Properties checked: Elects." in found.text()

@@ -61,6 +61,7 @@ from lessons.check.sweeps import (
 )
 from lessons.check.sweeps.heavy_tails import log_uniform
 from lessons.check.violation import InvariantBroken, assert_invariants
+from lessons.sim.state import NotChecked
 
 __all__ = [
     "Changes",
@@ -74,6 +75,7 @@ __all__ = [
     "FaultSuite",
     "InvariantBroken",
     "Model",
+    "NotChecked",
     "PropertyCheck",
     "ShrinkResult",
     "SimulationCheck",

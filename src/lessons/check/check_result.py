@@ -4,8 +4,10 @@ from __future__ import annotations
 
 from collections.abc import Iterable, Mapping
 
+from lessons.sim.state import NotChecked
+
 #: None or True if the check passes. Otherwise False, or one or more descriptions.
-CheckResult = bool | str | Iterable[str] | None
+CheckResult = bool | str | Iterable[str] | NotChecked | None
 
 
 def first_failure(check: object, result: object) -> str | None:
@@ -16,7 +18,7 @@ def first_failure(check: object, result: object) -> str | None:
             An empty string could mean either success or a failure without a reason.
     """
     name = getattr(check, "__name__", repr(check))
-    if result is None or result is True:
+    if result is None or result is True or isinstance(result, NotChecked):
         return None
     if result is False:
         return str(getattr(check, "description", f"{name} returned False"))

@@ -2,15 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Mapping
+from collections.abc import Callable
 from typing import TypeVar
 
 F = TypeVar("F", bound=Callable[..., object])
 
 
-def invariant(
-    statement: str, cite: str = "", needs: Mapping[str, str] | None = None
-) -> Callable[[F], F]:
+def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
     """Declare an invariant, which the simulator checks after every event.
 
     An invariant is a function of the cluster's ``State``. It returns None or True if it
@@ -24,13 +22,15 @@ def invariant(
     it receives ``sim.world``, which gives access to state that the nodes do not list as
     watched.
 
+    An invariant that looks for a field or a class that no node has could never fail, so
+    it is reported as not checked. If a chapter has a watched version of one of the
+    run's classes that would help, ``Simulation.run`` raises ``ProtocolUsageError`` and
+    names it. See also ``NotChecked``.
+
     Args:
         statement: A sentence that states the invariant. It is shown in the player, and
             is the explanation when the invariant returns False.
         cite: The source, such as a section of a paper.
-        needs: The watched fields without which the invariant would check nothing, each
-            with the name of a class that watches it. ``Simulation.run`` raises
-            ``ProtocolUsageError``, and suggests that class, if no node has the field.
 
     Returns:
         A decorator that annotates the function or class and returns it.
@@ -45,7 +45,6 @@ def invariant(
 
     def mark(check: F) -> F:
         check.description, check.cite = statement, cite  # type: ignore[attr-defined]
-        check.needs = needs or {}  # type: ignore[attr-defined]
         return check
 
     return mark

@@ -187,6 +187,7 @@ class Search:
         if (finding := result.finding) is None:
             names = [rule.name for rule in result.trace.invariants]
             names += map(name_of, case.sweep.checks)
+            names = [name for name in names if name not in result.unchecked]
             self.properties |= dict.fromkeys(filter(str.isidentifier, names))
             return None
         if result.error is not None:

@@ -34,12 +34,13 @@ class InvariantStatus:
 
 
 def invariants_of(sim: Simulation) -> list[InvariantStatus]:
-    """Return the verdicts on a simulation's invariants so far."""
+    """Return the verdicts on those invariants that have had something to check."""
     broken = {check.rule.name for check in sim.world.violated}
     if sim.world.halts and sim.violation:
         broken.add(sim.violation.invariant)
-    rules = [check.rule for check in sim.world.rules]
+    rules = [check.info(sim.kinds.values()) for check in sim.world.rules]
     return [
         InvariantStatus(rule.name, rule.description, rule.name not in broken)
         for rule in rules
+        if not rule.unchecked
     ]

@@ -3,46 +3,71 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Collection
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
 from inspect import signature
 from typing import TYPE_CHECKING
 
-from lessons.node import ProtocolUsageError
-from lessons.sim.state import State
+from lessons.node import Node, ProtocolUsageError
+from lessons.sim.blindness import describe, remedy, unanswered
+from lessons.sim.state import NotChecked, Query, State
 from lessons.trace import InvariantInfo
 
 if TYPE_CHECKING:
-    from lessons.sim.machine import Machine
     from lessons.sim.world import World
 
-Verdict = str | bool | None
+Verdict = str | bool | NotChecked | None
 Predicate = Callable[[State], Verdict]
 
 
-@dataclass(frozen=True)
+@dataclass(eq=False)
 class InvariantCheck:
-    """An invariant in one run: its description, predicate and required fields."""
+    """An invariant in one run.
+
+    Attributes:
+        rule: Its description.
+        predicate: The function that evaluates it.
+        misses: Its queries that have ever found nothing.
+        excuse: Its own reason for having checked nothing so far, "" once it has checked
+            something, or None before the first call.
+    """
 
     rule: InvariantInfo
     predicate: Predicate
-    needs: tuple[tuple[str, str], ...] = ()
+    misses: set[Query] = field(default_factory=set)
+    excuse: str | None = None
 
-    def require_fields(self, machines: Collection[Machine]) -> None:
-        """Raise ProtocolUsageError if the invariant could not fail on these nodes."""
-        for field, kind in self.needs:
-            if machines and not any(field in each.watched for each in machines):
+    def info(self, kinds: Collection[type[Node]]) -> InvariantInfo:
+        """Describe the invariant, and whether it saw anything among these nodes."""
+        reasons = map(describe, unanswered(self.misses, kinds))
+        reason = next(reasons, self.excuse)
+        return replace(self.rule, unchecked=reason) if reason else self.rule
+
+    def refuse_plain_nodes(self, kinds: Collection[type[Node]]) -> None:
+        """Raise ProtocolUsageError if it saw nothing for want of a watched class."""
+        for query in unanswered(self.misses, kinds):
+            module = getattr(self.predicate, "__module__", "")
+            if advice := remedy(query, kinds, module):
                 raise ProtocolUsageError(
-                    f"{self.rule.name} would check nothing, because no node watches "
-                    f"{field!r}: use {kind}, or a subclass of it"
+                    f"{self.rule.name} would check nothing, because {describe(query)}: "
+                    f"{advice}"
                 )
 
     def broken(self, state: State) -> str | None:
         """Return why the invariant is violated in ``state``, or None if it holds.
 
         The predicate returns None or True if the invariant holds, and False or an
-        explanation if it does not. Any other result raises ProtocolUsageError.
+        explanation if it does not. Any other result but ``NotChecked`` raises
+        ProtocolUsageError.
         """
+        misses = state.misses
+        outer, misses.queries = misses.queries, self.misses
         verdict = self.predicate(state)
+        misses.queries = outer  # A final check may be running the simulation further.
+        if isinstance(verdict, NotChecked):
+            if self.excuse != "":
+                self.excuse = verdict.reason
+            return None
+        self.excuse = ""
         if verdict is None or verdict is True:
             return None
         if not isinstance(verdict, bool | str):
@@ -51,6 +76,7 @@ class InvariantCheck:
                 "or True if it holds, and False or a string that explains why if it "
                 "does not"
             )
+        self.misses.clear()  # It has seen enough to fail.
         return verdict or self.rule.description
 
 
@@ -72,8 +98,7 @@ def as_check(invariant: Callable[..., object], world: World) -> InvariantCheck:
             f"invariant is {invariant!r}: it must be a function of the state, or a "
             "class with callable instances"
         )
-    needs = tuple(getattr(invariant, "needs", {}).items())
-    return InvariantCheck(info_of(invariant), predicate, needs)  # type: ignore[arg-type]
+    return InvariantCheck(info_of(invariant), predicate)  # type: ignore[arg-type]
 
 
 def info_of(invariant: Callable[..., object]) -> InvariantInfo:

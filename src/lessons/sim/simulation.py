@@ -26,9 +26,9 @@ from lessons.sim.missed_faults import is_aimed_by_reader, report_miss
 from lessons.sim.nemesis import Nemesis
 from lessons.sim.network import Link, Network
 from lessons.sim.operation import TIMEOUT, complete
-from lessons.sim.state import State
+from lessons.sim.state import NotChecked, State
 from lessons.sim.world import World
-from lessons.trace import Trace, Violated
+from lessons.trace import Operation, Trace, Violated
 from lessons.trace.edits import edited_modules, may_run_edit
 
 T = TypeVar("T")
@@ -77,7 +77,6 @@ class Simulation:
         self._halted = False
         self._running = False
         self._follows_edit = may_run_edit()
-        self._kinds: dict[str, type[Node]] = {}
         self.title = title
         #: Every fault scheduled or injected so far, from which the run can be replayed.
         self.actions: list[Action] = []
@@ -156,7 +155,7 @@ class Simulation:
         world = self._world
         machine = Machine(world, name, kind, factory)
         world.machines[name] = machine
-        self._kinds[name] = kind
+        world.kinds[name] = kind
         world.ports[name] = machine.receive
         world.state.add(machine.state)
         world.not_started.add(name)
@@ -293,7 +292,7 @@ class Simulation:
     @property
     def kinds(self) -> Mapping[str, type[Node]]:
         """The class of each node, by name."""
-        return self._kinds
+        return self._world.kinds
 
     @property
     def world(self) -> World:
@@ -316,6 +315,13 @@ class Simulation:
     def active_faults(self) -> tuple[str, ...]:
         """Descriptions of the faults still in effect, such as ``n2 is down``."""
         return tuple(active_faults(self._world))
+
+    def history(self) -> tuple[Operation, ...]:
+        """Return the clients' operations, for a final check that needs a result."""
+        history = self.trace.history()
+        if not any(each.outcome == "ok" for each in history):
+            self.state.misses.queries.add(NotChecked("no recorded operation succeeded"))
+        return history
 
     def node(self, name: str) -> Node:
         """Return the running ``Node`` object called ``name``, for use in tests.
@@ -352,7 +358,7 @@ class Simulation:
             EndlessRun: If the event limit is reached.
             RunIsOver: If an invariant has already been violated.
             MessageMutated: If a node modified a message after sending it.
-            ProtocolUsageError: If no node watches a field that an invariant needs.
+            ProtocolUsageError: If a chapter's invariant needs its watched classes.
             ValueError: If ``until`` is in the past or is not a number.
         """
         end = inf if until is None else until
@@ -361,9 +367,9 @@ class Simulation:
                 f"until is {until!r}: it must be a time, and the run is already at "
                 f"{self.now:g} s"
             )
-        for rule in self._world.rules:
-            rule.require_fields(self._world.machines.values())
-        self._advance(lambda: self._run(float(end)))
+        if self._advance(lambda: self._run(float(end))) and not self._world.violated:
+            for rule in self._world.rules:
+                rule.refuse_plain_nodes(self.kinds.values())
         return self.trace
 
     def complete(
@@ -437,9 +443,9 @@ class Simulation:
             watched={machine.name: tuple(machine.watched) for machine in machines},
             seed=world.seed,
             end=self.now,
-            invariants=tuple(rule.rule for rule in world.rules),
+            invariants=tuple(rule.info(self.kinds.values()) for rule in world.rules),
             title=self.title,
-            edited=self._follows_edit and may_run_edit(self._kinds.values()),
+            edited=self._follows_edit and may_run_edit(self.kinds.values()),
         )
 
 

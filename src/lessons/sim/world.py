@@ -9,9 +9,16 @@ from heapq import heappush
 from itertools import count, islice
 from math import inf
 from random import Random
-from typing import Any
+from typing import Any, TypeVar
 
-from lessons.node import Corrupt, DiskFailed, MessageMutated, UnknownNode, deep_copy
+from lessons.node import (
+    Corrupt,
+    DiskFailed,
+    MessageMutated,
+    Node,
+    UnknownNode,
+    deep_copy,
+)
 from lessons.node.message import IMMUTABLE
 from lessons.node.plain_data import is_frozen, strict_equal
 from lessons.sim.disk import DiskModel
@@ -23,6 +30,7 @@ from lessons.sim.state import State
 from lessons.trace.decode import sends
 
 Receive = Callable[[Entry], None]
+N = TypeVar("N")
 
 
 class MutationGuard:
@@ -70,6 +78,7 @@ class World:
         self.traffic = Traffic(network, self.rng_for)
         self.disk_model = disk
         self.machines: dict[str, Machine] = {}
+        self.kinds: dict[str, type[Node]] = {}
         self.clients: set[str] = set()
         self.not_started: set[str] = set()  # added but never started
         self.ports: dict[str, Receive] = {}
@@ -128,6 +137,18 @@ class World:
         if name not in self.machines:
             raise UnknownNode(name, list(self.machines))
         return self.machines[name]
+
+    def has(self, kind: type) -> bool:
+        """Return whether any node, running or not, has this class or a subclass."""
+        return any(issubclass(each, kind) for each in self.kinds.values())
+
+    def running(self, kind: type[N]) -> list[N]:
+        """Return the running nodes of a class, for a check that needs such nodes."""
+        nodes = (each.process.node for each in self.machines.values() if each.process)
+        found: list[N] = [node for node in nodes if isinstance(node, kind)]
+        if not found:
+            self.state.misses.queries.add(kind)
+        return found
 
     def port(self, name: str) -> Receive:
         """Return the function that delivers to ``name``, or raise UnknownNode."""

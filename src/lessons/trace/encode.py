@@ -221,6 +221,7 @@ class _Encoder:
                 "name": info.name,
                 "says": info.description,
                 "cite": info.cite,
+                **({"unchecked": info.unchecked} if info.unchecked else {}),
                 "broken": broken.index
                 if broken and broken.invariant == info.name
                 else None,

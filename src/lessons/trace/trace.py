@@ -25,17 +25,19 @@ E = TypeVar("E", bound=TraceEvent)
 
 @dataclass(frozen=True)
 class InvariantInfo:
-    """The description of an invariant that was checked during a run.
+    """The description of an invariant in one run.
 
     Attributes:
         name: The name of the invariant.
         description: A sentence that states it.
         cite: Its source, such as a section of a paper.
+        unchecked: Why it had nothing to examine in this run, or "" if it had.
     """
 
     name: str
     description: str
     cite: str = ""
+    unchecked: str = ""
 
 
 @dataclass(frozen=True)

@@ -17,7 +17,14 @@ def verdict_of(trace: Trace) -> str:
     broken = trace.violation
     if broken is not None:
         return f"{broken.invariant} is broken at {broken.time:.3f} s: {broken.reason}"
-    names = ", ".join(rule.name for rule in trace.invariants)
+    names = ", ".join(rule.name for rule in trace.invariants if not rule.unchecked)
+    unchecked = [
+        f"{rule.name} was not checked, because {rule.unchecked}"
+        for rule in trace.invariants
+        if rule.unchecked
+    ]
+    if unchecked:
+        return "; ".join([*unchecked, f"{names} held"] if names else unchecked)
     return f"every invariant held ({names})" if names else "no invariants were checked"
 
 

@@ -112,6 +112,18 @@ def test_invariants_take_one_line_and_a_broken_one_is_named(
     assert all(name.is_visible() for name in names.all())
 
 
+def test_an_invariant_that_saw_nothing_is_not_shown_as_holding(show: Open) -> None:
+    document = documents.lost_update()
+    blind = {**documents.rule("Fresh", "A rule."), "unchecked": "nobody reads"}
+    document["runs"][0]["invariants"].append(blind)
+    page = show(document)
+    assert page.get_by_role("button", name="2 invariants hold").is_visible()
+    light = page.locator(".lp-light", has_text="Fresh")
+    light.get_by_text("not checked").click()
+    assert "because nobody reads" in light.inner_text()
+    keep(page, "not-checked")
+
+
 def rest_of_timers(page: Page) -> list[float | None]:
     """Return the remaining fraction of each node's timer, or None if it has none."""
     rest: list[float | None] = page.locator(".lp-timer").evaluate_all(

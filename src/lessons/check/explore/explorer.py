@@ -147,6 +147,7 @@ class Explorer:
             self.stats,
             bound,
             remarks=self._remarks(),
+            unchecked=self._system.checker.unchecked(),
         )
 
     def _resume(

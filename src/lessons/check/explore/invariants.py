@@ -7,7 +7,6 @@ each combination of memory and views is evaluated only once.
 
 from __future__ import annotations
 
-from collections.abc import Sequence
 from copy import deepcopy
 from dataclasses import dataclass
 from types import BuiltinFunctionType, FunctionType, MethodType
@@ -17,7 +16,7 @@ from lessons.check.explore.drivers import View
 from lessons.check.explore.fingerprint import Reader, Reading
 from lessons.node import deep_copy
 from lessons.sim import State
-from lessons.sim.invariants import InvariantCheck
+from lessons.sim.world import World
 
 Memory = tuple[dict[str, Any], ...]
 
@@ -33,8 +32,9 @@ class Finding:
 class InvariantChecker:
     """Evaluates invariants and caches the results. Memory 0 is their initial memory."""
 
-    def __init__(self, checks: Sequence[InvariantCheck]) -> None:
-        self._checks = checks
+    def __init__(self, world: World) -> None:
+        self._checks = checks = world.rules
+        self._kinds = world.kinds.values()
         self._stateful = [
             check.predicate for check in checks if _remembers(check.predicate)
         ]
@@ -48,6 +48,11 @@ class InvariantChecker:
     def is_stateful(self) -> bool:
         """Whether any invariant depends on earlier states."""
         return bool(self._stateful)
+
+    def unchecked(self) -> tuple[str, ...]:
+        """Return the names of the invariants that have had nothing to examine."""
+        rules = (check.info(self._kinds) for check in self._checks)
+        return tuple(rule.name for rule in rules if rule.unchecked)
 
     def ask(self, memory: int, views: tuple[View, ...]) -> tuple[int, Finding | None]:
         """Evaluate a state. Return the new memory's index and the violation, if any."""

@@ -54,6 +54,7 @@ class ExplorationResult:
         schedule: A shortest sequence of moves that causes the violation.
         remarks: Caveats, such as nodes whose states could not be compared.
         rerun: Runs a schedule and returns its trace.
+        unchecked: The names of the invariants that had nothing to examine.
     """
 
     outcome: Outcome
@@ -63,6 +64,7 @@ class ExplorationResult:
     schedule: tuple[Move, ...] = ()
     remarks: tuple[str, ...] = ()
     rerun: Callable[[tuple[Move, ...]], Trace] | None = None
+    unchecked: tuple[str, ...] = ()
 
     @property
     def states(self) -> int:
@@ -121,14 +123,15 @@ class ExplorationResult:
                 f"violated: {found} has {len(self.schedule)} moves "
                 f"({self.stats}):\n{describe(self.schedule)}"
             )
+        but = "".join(f"; {name} had nothing to check" for name in self.unchecked)
         if self.outcome == "bounded":
             return (
                 "bounded: no violation found before reaching the limit on "
-                f"{self.bound} ({self.stats})"
+                f"{self.bound} ({self.stats}){but}"
             )
         return (
             "exhausted: no schedule within the bounds violates an invariant "
-            f"({self.stats})"
+            f"({self.stats}){but}"
         )
 
     __repr__ = __str__

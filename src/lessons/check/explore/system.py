@@ -58,7 +58,7 @@ class System:
             )
             for name in self.names
         ]
-        self.checker = InvariantChecker(first.world.rules)
+        self.checker = InvariantChecker(first.world)
         self._places = {name: place for place, name in enumerate(self.names)}
         self._bounds = bounds
         self._prune = prune

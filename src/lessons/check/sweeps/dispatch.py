@@ -9,7 +9,7 @@ from contextlib import suppress
 
 from lessons.check.sweeps.case import Seed, Sweep
 from lessons.check.sweeps.engines import Chunk, Engine, Findings
-from lessons.check.sweeps.verdict import Finding, worker_finding
+from lessons.check.sweeps.verdict import Finding, Unchecked, worker_finding
 
 
 class Dispatch:
@@ -20,7 +20,7 @@ class Dispatch:
     reported as a failure, and the others complete normally.
 
     Attributes:
-        found: The finding for each completed seed, or None if the seed passed.
+        found: The finding for each completed seed, or else its unchecked properties.
     """
 
     def __init__(
@@ -28,7 +28,7 @@ class Dispatch:
     ) -> None:
         self.engine = engine
         self.sweep = sweep
-        self.found: dict[Seed, Finding | None] = {}
+        self.found: dict[Seed, Finding | Unchecked] = {}
         self.failed = 0  # The number of completed seeds that failed.
         step = engine.longest(size)
         self.waiting: deque[Chunk] = deque(
@@ -90,10 +90,10 @@ class Dispatch:
                 self.suspects.extend((seed,) for seed in chunk)
         del self.in_flight[future]
 
-    def keep(self, chunk: Chunk, findings: Sequence[Finding | None]) -> None:
+    def keep(self, chunk: Chunk, findings: Sequence[Finding | Unchecked]) -> None:
         """Record a chunk's findings, which are incomplete if it was stopped early."""
         self.found.update(zip(chunk, findings, strict=False))
-        self.failed += sum(finding is not None for finding in findings)
+        self.failed += sum(isinstance(finding, Finding) for finding in findings)
 
     def drain(self) -> None:
         """Stop early, keeping the partial results of the chunks in flight."""

@@ -10,12 +10,12 @@ from concurrent.futures import BrokenExecutor, Executor, Future
 from typing import Any
 
 from lessons.check.sweeps.case import Seed, Sweep, name_of
-from lessons.check.sweeps.verdict import Finding
+from lessons.check.sweeps.verdict import Finding, Unchecked
 from lessons.check.sweeps.worker import ctrl_c_held_back, prepare, run_chunk
 from lessons.node import LessonsError
 
 Chunk = tuple[Seed, ...]
-Findings = Future[list[Finding | None]]
+Findings = Future[list[Finding | Unchecked]]
 
 
 class EngineLost(LessonsError):

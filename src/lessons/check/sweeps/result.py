@@ -7,7 +7,7 @@ from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
 from lessons.check.sweeps.case import Case, Seed, Sweep
-from lessons.check.sweeps.verdict import Finding, judge
+from lessons.check.sweeps.verdict import Finding, Unchecked, judge
 from lessons.trace import Trace
 
 if TYPE_CHECKING:
@@ -78,6 +78,7 @@ class SweepResult:
         left: The seeds that were not run because the sweep stopped early.
         stopped: The reason for stopping early, or "".
         seconds: The wall-clock duration in seconds.
+        unchecked: A sentence about each property that no seed gave anything to examine.
     """
 
     sweep: Sweep = field(repr=False, compare=False)
@@ -86,13 +87,14 @@ class SweepResult:
     left: tuple[Seed, ...] = ()
     stopped: str = ""
     seconds: float = field(default=0.0, compare=False)
+    unchecked: tuple[str, ...] = ()
 
     @classmethod
     def of(
         cls,
         sweep: Sweep,
         given: Sequence[Seed],
-        found: Mapping[Seed, Finding | None],
+        found: Mapping[Seed, Finding | Unchecked],
         stopped: str,
         seconds: float,
     ) -> SweepResult:
@@ -100,8 +102,14 @@ class SweepResult:
         failed = [
             (seed, finding)
             for seed in given
-            if (finding := found.get(seed)) is not None
+            if isinstance(finding := found.get(seed), Finding)
         ]
+        passed = [each for seed in given if isinstance(each := found.get(seed), dict)]
+        unchecked = tuple(
+            f"{name} was not checked, because {reason}."
+            for name, reason in (passed[0] if passed and not failed else {}).items()
+            if all(name in each for each in passed)
+        )
         return cls(
             sweep,
             tuple(seed for seed in given if seed in found),
@@ -111,6 +119,7 @@ class SweepResult:
             tuple(seed for seed in given if seed not in found),
             stopped,
             seconds,
+            unchecked,
         )
 
     @property
@@ -139,7 +148,7 @@ class SweepResult:
             if self.left
             else ""
         )
-        return f"{runs}: {what}.{stopped}"
+        return " ".join([f"{runs}: {what}.{stopped}", *self.unchecked])
 
     def table(self, rows: int = ROWS) -> Table:
         """Return a table of the first ``rows`` failures."""
@@ -157,7 +166,8 @@ class SweepResult:
     def _repr_mimebundle_(self, **_: Any) -> dict[str, str]:
         from lessons.viz import verdict
 
-        shown = self.table() if self.failures else verdict(self.sentence, self.holds)
+        holds = None if self.unchecked else self.holds
+        shown = self.table() if self.failures else verdict(self.sentence, holds)
         return shown._repr_mimebundle_()
 
 

@@ -7,14 +7,19 @@ from enum import Enum
 from functools import wraps
 from traceback import format_exception
 
-from lessons.check.check_result import first_failure
+from lessons.check.check_result import CheckResult, first_failure
 from lessons.check.consistency.result import NOTHING_TO_CHECK
 from lessons.check.sweeps.adversary import run_with_aimed_faults
 from lessons.check.sweeps.case import Case, FinalCheck, name_of
 from lessons.check.sweeps.wire import messages_have_handlers, messages_survive_the_codec
 from lessons.node import LessonsError
 from lessons.sim import Simulation
+from lessons.sim.blindness import describe, unanswered
+from lessons.sim.state import NotChecked
 from lessons.trace import Trace
+
+#: The properties that a run did not check, each with the reason.
+Unchecked = dict[str, str]
 
 
 class FindingKind(Enum):
@@ -64,11 +69,13 @@ class CaseResult:
         sim: The simulation in its final state, or None if it could not be built.
         finding: The failure, or None if the case passed.
         error: The exception, if that is the failure.
+        unchecked: For each property that had nothing to examine, the reason.
     """
 
     sim: Simulation | None
     finding: Finding | None
     error: Exception | None = None
+    unchecked: Unchecked = field(default_factory=dict)
 
     @property
     def trace(self) -> Trace:
@@ -102,8 +109,12 @@ def judge(case: Case) -> CaseResult:
         if case.has_heavy_tails:
             own = tuple(map(only_for_safety, own))
         checks = (*own, messages_have_handlers, messages_survive_the_codec)
-        finding = invariant_finding(sim) or final_check_finding(sim, checks)
-        return CaseResult(sim, finding or idleness_finding(case, sim))
+        unchecked: Unchecked = {}
+        finding = invariant_finding(sim) or final_check_finding(sim, checks, unchecked)
+        unchecked |= {
+            it.name: it.unchecked for it in sim.trace.invariants if it.unchecked
+        }
+        return CaseResult(sim, finding or idleness_finding(case, sim), None, unchecked)
     except Exception as error:
         # A final check may have continued the run until an invariant was violated.
         if sim is not None and (violated := invariant_finding(sim)):
@@ -115,13 +126,16 @@ def only_for_safety(check: FinalCheck) -> FinalCheck:
     """Excuse a lack of progress. The check still runs, since it may extend the run."""
 
     @wraps(check)
-    def lenient(sim: Simulation) -> str | None:
+    def lenient(sim: Simulation) -> CheckResult:
+        excused = NotChecked("the network was too bad to expect progress")
         try:
-            reason = first_failure(check, check(sim))
+            reason = first_failure(check, result := check(sim))
         except TimeoutError:
-            return None
-        is_idle = reason is not None and reason.startswith(NOTHING_TO_CHECK)
-        return reason if hasattr(check, "description") and not is_idle else None
+            return excused
+        if reason is None:
+            return result if isinstance(result, NotChecked) else None
+        is_idle = reason.startswith(NOTHING_TO_CHECK)
+        return reason if hasattr(check, "description") and not is_idle else excused
 
     return lenient
 
@@ -141,11 +155,19 @@ def invariant_finding(sim: Simulation) -> Finding | None:
 
 
 def final_check_finding(
-    sim: Simulation, checks: tuple[FinalCheck, ...]
+    sim: Simulation, checks: tuple[FinalCheck, ...], unchecked: Unchecked
 ) -> Finding | None:
-    """Return the first failure that the final checks report or run into."""
+    """Return the first failure that the final checks report or run into.
+
+    Those that have nothing to examine are added to ``unchecked``.
+    """
     for check in checks:
-        reason = first_failure(check, check(sim))
+        sim.state.misses.queries = set()
+        reason = first_failure(check, result := check(sim))
+        if isinstance(result, NotChecked):
+            unchecked[name_of(check)] = result.reason
+        elif queries := unanswered(sim.state.misses.queries, sim.kinds.values()):
+            unchecked[name_of(check)] = describe(queries[0])
         if (violated := invariant_finding(sim)) is not None:
             return violated
         if reason:

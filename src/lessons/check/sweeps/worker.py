@@ -8,7 +8,7 @@ from contextlib import contextmanager
 from typing import Protocol
 
 from lessons.check.sweeps.case import Case, Seed, Sweep
-from lessons.check.sweeps.verdict import Finding, judge
+from lessons.check.sweeps.verdict import Finding, Unchecked, judge
 
 
 class Flag(Protocol):
@@ -28,13 +28,14 @@ def prepare(stop: Flag) -> None:
     signal.signal(signal.SIGINT, signal.SIG_IGN)
 
 
-def run_chunk(sweep: Sweep, seeds: Sequence[Seed]) -> list[Finding | None]:
-    """Return a finding or None for each seed, stopping early if asked to."""
-    findings: list[Finding | None] = []
+def run_chunk(sweep: Sweep, seeds: Sequence[Seed]) -> list[Finding | Unchecked]:
+    """Return each seed's finding, or else its unchecked properties, until stopped."""
+    findings: list[Finding | Unchecked] = []
     for seed in seeds:
         if _stop is not None and _stop.is_set():
             break
-        findings.append(judge(Case(sweep, seed)).finding)
+        result = judge(Case(sweep, seed))
+        findings.append(result.finding or result.unchecked)
     return findings
 
 

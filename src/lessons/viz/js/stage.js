@@ -97,7 +97,7 @@ export class Stage {
     return this.layout.includes("cluster") ? this.panels.find((panel) => panel instanceof Table) : undefined;
   }
 
-  /** A one-line summary of the invariants: how many hold, and the names of the broken ones. */
+  /** A one-line summary of the invariants: how many hold, and the names of the others. */
   buildLights() {
     const lights = html("div", { class: "lp-lights" }, ...this.lights.map((light) => light.el));
     if (this.lights.length === 1) return lights;
@@ -117,8 +117,8 @@ export class Stage {
   }
 
   buildLight(rule) {
-    const shape = html("span", { class: "lp-light-icon" }, icon("holds"));
-    const word = html("span", { class: "lp-light-word" }, "holds");
+    const shape = html("span", { class: "lp-light-icon" }, rule.unchecked ? "?" : icon("holds"));
+    const word = html("span", { class: "lp-light-word" }, rule.unchecked ? "not checked" : "holds");
     const jump =
       rule.broken === null || rule.broken === undefined
         ? null
@@ -130,12 +130,13 @@ export class Stage {
     const why = html("p", { class: "lp-light-why", hidden: true }, rule.why ?? "");
     const el = html(
       "details",
-      { class: "lp-light" },
+      { class: rule.unchecked ? "lp-light is-unchecked" : "lp-light" },
       html("summary", {}, shape, html("span", { class: "lp-light-name" }, rule.name), word),
       html(
         "div",
         { class: "lp-light-more" },
         html("p", {}, rule.says ?? "", rule.cite ? html("cite", {}, ` ${rule.cite}`) : null),
+        rule.unchecked ? html("p", {}, `It could not fail in this run, because ${rule.unchecked}.`) : null,
         why,
         jump,
       ),
@@ -153,7 +154,7 @@ export class Stage {
       light.word.textContent = broken ? "broken" : "holds";
       light.why.hidden = !broken;
     }
-    const held = this.lights.filter((light) => !light.broken).length;
+    const held = this.lights.filter((light) => !light.broken && !light.rule.unchecked).length;
     if (this.allLights) setText(this.allLights, `${plural(held, "invariant")} ${held === 1 ? "holds" : "hold"}`);
   }
 

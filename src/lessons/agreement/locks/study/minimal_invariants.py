@@ -10,9 +10,6 @@ if TYPE_CHECKING:
     from lessons.sim import State
     from lessons.sim.world import World
 
-CLIENT = {"working": "WatchedClient"}
-SERVER = {"holder": "WatchedServer"}
-
 
 class LeaseInvariant:
     """Base class for invariants that need to read the clients' clocks."""
@@ -34,7 +31,6 @@ class LeaseInvariant:
 @invariant(
     "At most one client has a lease that is valid by its own clock.",
     cite="Gray and Cheriton 1989",
-    needs=CLIENT,
 )
 class MutualExclusion(LeaseInvariant):
     """Mutual exclusion, as the clients see it."""
@@ -47,7 +43,6 @@ class MutualExclusion(LeaseInvariant):
 @invariant(
     "The server honours every lease that is valid by its client's clock.",
     cite="Gray and Cheriton 1989",
-    needs=CLIENT | SERVER,
 )
 class LeaseSafety(LeaseInvariant):
     """Holds provided that clock drift stays within its bound."""
@@ -60,9 +55,7 @@ class LeaseSafety(LeaseInvariant):
         return None
 
 
-@invariant(
-    "Each grant has a higher token than the last.", cite="Kleppmann 2016", needs=SERVER
-)
+@invariant("Each grant has a higher token than the last.", cite="Kleppmann 2016")
 class MonotonicTokens:
     """Remembers the highest token across restarts of the server."""
 
@@ -84,7 +77,6 @@ class MonotonicTokens:
 @invariant(
     "Once storage has served a later holder, it accepts no write from an earlier one.",
     cite="Kleppmann 2016",
-    needs={"served": "WatchedStorage"},
 )
 class NoStaleWrites:
     """Remembers the highest token served across restarts of the storage service."""

@@ -32,7 +32,7 @@ def unexplained(history: Sequence[Operation]) -> Operation | None:
 @invariant("Every operation appears to take effect between its call and its return.")
 def Linearizable(sim: Simulation) -> str | None:
     """Check the history at the end of a run."""
-    wrong = unexplained(sim.trace.history())
+    wrong = unexplained(sim.history())
     if wrong is None:
         return None
     return (

@@ -13,7 +13,7 @@ from lessons.agreement.replicated_kv.study.checks.invariants import (
     SameState,
 )
 from lessons.agreement.replicated_kv.study.minimal_invariants import Linearizable
-from lessons.check import Sweep, variant, with_mixin
+from lessons.check import Sweep, with_mixin
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.replicated_kv import (
     Command,
@@ -25,7 +25,7 @@ from lessons.minimal.replicated_kv import (
 from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
 
 SERVERS = ("n1", "n2", "n3")
-INVARIANTS = (variant(ExactlyOnce, needs={"effects": "WatchedServer"}), SameState)
+INVARIANTS = (ExactlyOnce, SameState)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 OPERATIONS = 6  # For each client in a random run.
 

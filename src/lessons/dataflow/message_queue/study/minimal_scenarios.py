@@ -291,7 +291,7 @@ def race(seed: int) -> Simulation:
 
 def acknowledged(sim: Simulation) -> dict[str, int]:
     """Return the offset of each value whose write has succeeded."""
-    sends = [op for op in sim.trace.history() if op.name == "send"]
+    sends = [op for op in sim.history() if op.name == "send"]
     return {op.args[0]: op.value for op in sends if op.outcome == "ok"}
 
 

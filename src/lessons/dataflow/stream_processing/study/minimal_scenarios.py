@@ -65,6 +65,7 @@ class WatchedSink(Sink):
     """A sink whose output appears in traces."""
 
     watched = ("epoch", "completed", "held", "published")
+    logs: Sequence[Log]  # The input, which each scenario sets for the invariants.
 
     @property
     def completed(self) -> int:

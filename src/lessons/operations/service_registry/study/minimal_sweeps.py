@@ -28,10 +28,7 @@ SLOWNESS = min(10, max(1, TTL / 30, HEARTBEAT_INTERVAL / 10, LONG_POLL / 10))
 LOSSY = Link(Uniform(0.005, 0.05), loss=0.02, duplicate=0.05)
 
 
-@invariant(
-    "A restart of the registry does not empty a cache.",
-    needs={"mode": "WatchedRegistry", "lost": "WatchedClient"},
-)
+@invariant("A restart of the registry does not empty a cache.")
 class CacheNeverEmpty(invariants.CacheNeverEmpty):
     """Excuses a cache that follows a log from which instances have been removed."""
 

@@ -138,11 +138,7 @@ class AuditedServer(BankServer):
     watched = (*BankServer.watched, "requests", "answers")
 
 
-@invariant(
-    "All shards end a transaction in the same way.",
-    cite="Gray 1978",
-    needs={"ended": "WatchedShard"},
-)
+@invariant("All shards end a transaction in the same way.", cite="Gray 1978")
 def CommitsAreAtomic(state: State) -> str | None:
     """Compare the outcomes that the shards have applied or recorded."""
     first_seen: dict[int, tuple[str, str]] = {}

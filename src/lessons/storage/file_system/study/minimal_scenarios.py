@@ -372,7 +372,7 @@ def race(seed: int) -> Simulation:
 def AcknowledgedWritesSurvive(sim: Simulation) -> Iterator[str]:
     """Compare the reads with a model, until two operations overlap."""
     model = bytearray(MAX_FILE_SIZE)
-    history = sorted(sim.trace.history(), key=lambda op: op.called)
+    history = sorted(sim.history(), key=lambda op: op.called)
     for op, following in zip_longest(history, history[1:]):
         if op.returned is None or (following and following.called < op.returned):
             return

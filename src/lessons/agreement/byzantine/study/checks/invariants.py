@@ -9,10 +9,7 @@ from lessons.sim import Simulation, State
 RECOVERY_SECONDS = 40
 
 
-@invariant(
-    "No two correct replicas execute different requests in the same slot.",
-    needs={"log": "WatchedReplica"},
-)
+@invariant("No two correct replicas execute different requests in the same slot.")
 class ByzantineAgreement:
     """Remembers the first execution in each slot, even across crashes."""
 
@@ -50,10 +47,7 @@ class UniquePrepared:
         return None
 
 
-@invariant(
-    "A correct replica executes only null or a request that a client signed.",
-    needs={"log": "WatchedReplica"},
-)
+@invariant("A correct replica executes only null or a request that a client signed.")
 class RequestValidity:
     """Checks the signature of each executed request once."""
 

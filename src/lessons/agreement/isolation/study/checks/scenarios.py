@@ -91,10 +91,12 @@ def busy_bank(seed: int, design: Design = Shard) -> Simulation:
 def stored_rows(sim: Simulation) -> Rows:
     """Return the latest committed value of each key, from either kind of shard."""
     rows: Rows = {}
+    if sim.state.has("rows"):
+        for shard in sim.state.watching("rows"):
+            rows.update(shard.rows)
+        return rows
     for shard in sim.state.watching("chains"):
         rows.update({key: chain[max(chain)] for key, chain in shard.chains.items()})
-    for shard in sim.state.watching("rows"):
-        rows.update(shard.rows)
     return rows
 
 

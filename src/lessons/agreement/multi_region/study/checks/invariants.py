@@ -112,7 +112,7 @@ def LossBoundedByLag(sim: Simulation) -> str | None:
 def older_read(sim: Simulation, than: str) -> str | None:
     """Find a read older than an earlier operation in its session."""
     seen: dict[str, dict[str, tuple[Position, object]]] = {}
-    for each in history_at(sim, sim.now):
+    for each in sim.history():
         seen_by_client = seen.setdefault(each.client, {})
         key = each.args[0]
         if each.value == "HistoryLost":

@@ -26,9 +26,7 @@ def outcomes(state: State) -> set[str]:
     return {vote.value for vote in chosen_votes(histories)} | decisions(state)
 
 
-@invariant(
-    "At most one value is ever chosen or learned.", needs={"votes": "WatchedAcceptor"}
-)
+@invariant("At most one value is ever chosen or learned.")
 def ConsensusAgreement(state: State) -> str | None:
     """Examine every vote ever cast, including those that were later replaced."""
     values = sorted(outcomes(state))
@@ -37,10 +35,7 @@ def ConsensusAgreement(state: State) -> str | None:
     return None
 
 
-@invariant(
-    "A value that is chosen or learned was proposed.",
-    needs={"inputs": "WatchedProposer"},
-)
+@invariant("A value that is chosen or learned was proposed.")
 def ConsensusValidity(state: State) -> str | None:
     """Compare the outcome with the proposers' inputs."""
     proposers = [node for node in state.values() if "inputs" in node]

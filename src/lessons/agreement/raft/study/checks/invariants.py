@@ -11,8 +11,6 @@ from lessons.check import invariant
 from lessons.sim import NodeState, State
 from lessons.sim.world import World
 
-LOGS = {"entries": "WatchedServer"}
-
 
 def servers(state: State) -> list[NodeState]:
     """Return the Raft servers that are running."""
@@ -41,9 +39,7 @@ def entry_at(node: NodeState, index: int) -> Entry | None:
     return node.entries[position] if 0 <= position < len(node.entries) else None
 
 
-@invariant(
-    "At most one leader is elected in a given term.", cite="Raft, Figure 3", needs=LOGS
-)
+@invariant("At most one leader is elected in a given term.", cite="Raft, Figure 3")
 class ElectionSafety:
     """Remembers the first leader seen in each term."""
 
@@ -60,9 +56,7 @@ class ElectionSafety:
 
 
 @invariant(
-    "A leader never overwrites or deletes entries in its log.",
-    cite="Raft, Figure 3",
-    needs=LOGS,
+    "A leader never overwrites or deletes entries in its log.", cite="Raft, Figure 3"
 )
 class LeaderAppendOnly:
     """Compares each leader's log with its log after the previous event."""
@@ -88,7 +82,6 @@ class LeaderAppendOnly:
 @invariant(
     "Logs that have the same term at an index are identical up to that index.",
     cite="Raft, Figure 3",
-    needs=LOGS,
 )
 class LogMatching:
     """Checked by induction: the entries and their predecessors' terms must match."""
@@ -144,9 +137,7 @@ class CommitTracker:
 
 
 @invariant(
-    "No two servers apply different commands at the same index.",
-    cite="Raft, Figure 3",
-    needs=LOGS,
+    "No two servers apply different commands at the same index.", cite="Raft, Figure 3"
 )
 class StateMachineSafety(CommitTracker):
     """Compares the entries that the servers have committed."""
@@ -181,7 +172,6 @@ class AppliedStateMatches:
 @invariant(
     "An entry committed in a term is in the logs of the leaders of all later terms.",
     cite="Raft, Figure 3",
-    needs=LOGS,
 )
 class LeaderCompleteness(CommitTracker):
     """Checks each new leader's log against the committed entries."""

@@ -70,7 +70,6 @@ def known(state: State) -> Iterator[tuple[str, str, str]]:
 @invariant(
     "No two participants reach different outcomes for a transaction.",
     cite="Gray and Lamport 2006, section 2",
-    needs={"states": "WatchedParticipant"},
 )
 def Atomic(state: State) -> str | None:
     """Compare the outcomes at all participants."""

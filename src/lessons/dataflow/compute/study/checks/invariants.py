@@ -70,7 +70,7 @@ class NoOvercommit(NodeInvariant):
     """Checks both the master's accounting and the workers' actual load."""
 
     def __call__(self, state: State) -> str | None:
-        for master in self.nodes(state, "tasks"):
+        for master in self.nodes(state, "tasks") if state.has("tasks") else ():
             for name, pool in master.tracker.pools.items():
                 used = needs_of(
                     [

@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING, Any, Protocol
 
 from lessons.dataflow.compute import pairs_of
 from lessons.dataflow.compute.study.checks.workload import VERSE
+from lessons.minimal import compute as minimal
 
 if TYPE_CHECKING:
     from lessons.sim import State
@@ -46,7 +47,7 @@ def nodes_watching(world: World, state: State, field: str) -> list[Any]:
 
 def job_state(world: World, state: State) -> JobState:
     """Return the state of whichever implementation is being simulated."""
-    if "master" in state and "commits" in state["master"]:
+    if world.has(minimal.Master) and "commits" in state["master"]:
         return MinimalJob(state["master"])
     return FullJob(world, state)
 

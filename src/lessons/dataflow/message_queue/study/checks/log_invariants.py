@@ -6,7 +6,7 @@ from collections.abc import Hashable, Iterator
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING
 
-from lessons.check import invariant, variant
+from lessons.check import invariant
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.message_queue.study.checks.observation import (
     Acknowledgement,
@@ -181,13 +181,9 @@ class OnlyOldRecordsExpire:
         return None
 
 
-ANY_LOG = (
+LOG_INVARIANTS = (
     CommittedRecordsSurvive,
     ReplicasAgreeBelowWatermark,
     NoAcknowledgedRecordLost,
     NoDuplicateRecords,
-)
-#: The same for the listing, whose brokers are seen only through a watched field.
-LOG_INVARIANTS = tuple(
-    variant(each, needs={"log": "WatchedBroker"}) for each in ANY_LOG
 )

@@ -107,8 +107,9 @@ def living(world: World, kind: type) -> Iterator[Any]:
 
 def replicas(world: World, state: State) -> Iterator[tuple[str, Replica]]:
     """Yield each running replica with the name of its broker."""
-    for node in state.watching("log"):
-        yield node.name, MinimalReplica(node)
+    if not world.has(Broker):
+        for node in state.watching("log"):
+            yield node.name, MinimalReplica(node)
     for broker in living(world, Broker):
         for partition in broker.partitions.values():
             yield broker.name, FullReplica(partition)
@@ -117,8 +118,9 @@ def replicas(world: World, state: State) -> Iterator[tuple[str, Replica]]:
 def acknowledgements(world: World, state: State) -> dict[str, set[Acknowledgement]]:
     """Return what the running producers have been told, by partition label."""
     found: dict[str, set[Acknowledgement]] = {}
-    for producer in state.watching("acknowledged"):
-        found.setdefault(ONLY_PARTITION, set()).update(producer.acknowledged)
+    if not world.has(Writer):
+        for producer in state.watching("acknowledged"):
+            found.setdefault(ONLY_PARTITION, set()).update(producer.acknowledged)
     for writer in living(world, Writer):
         for label, records in writer.acknowledged.items():
             found.setdefault(label, set()).update(records)

@@ -19,7 +19,7 @@ from lessons.dataflow.message_queue.study.checks.invariants import (
     expired,
 )
 from lessons.dataflow.message_queue.study.checks.log_invariants import (
-    ANY_LOG,
+    LOG_INVARIANTS,
     OnlyOldRecordsExpire,
 )
 from lessons.dataflow.message_queue.study.checks.observation import living
@@ -40,7 +40,7 @@ from lessons.dataflow.message_queue.study.minimal_scenarios import (
 )
 from lessons.sim import DiskModel, Exponential, Link, Nemesis, Simulation
 
-INVARIANTS = (*ANY_LOG, CommittedOffsetsAreValid, OneOwnerPerPartition)
+INVARIANTS = (*LOG_INVARIANTS, CommittedOffsetsAreValid, OneOwnerPerPartition)
 STORE = "store"
 BROKERS = ("b1", "b2", "b3")
 NETWORK = Link(Exponential(0.002, minimum=0.001))

@@ -181,10 +181,11 @@ class CloseToWallClock:
 def MoneyConserved(state: State) -> str | None:
     """The recorded balances and coins in flight add up to the initial total."""
     # The full package's initiator collects the parts, and reports their total.
-    branches = [node for node in state.values() if "counted" in node]
-    totals = [total for branch in branches for total in branch.counted]
-    expected = INITIAL_BALANCE * len(branches)  # This includes crashed branches.
-    if not branches:  # The minimal branches keep their parts.
+    if state.has("counted"):
+        branches = [node for node in state.values() if "counted" in node]
+        totals = [total for branch in branches for total in branch.counted]
+        expected = INITIAL_BALANCE * len(branches)  # This includes crashed branches.
+    else:  # The minimal branches keep their parts.
         branches = [node for node in state.values() if "recorded_balance" in node]
         total = snapshot_total(branches)
         totals = [] if total is None else [total]

@@ -10,8 +10,6 @@ from lessons.foundations.failure_detection.member_state import MemberState, Swim
 from lessons.foundations.failure_detection.swim import Swim
 from lessons.sim import NodeState, Simulation, State
 
-TABLES = {"members": "WatchedMember"}
-
 
 def observers(state: State) -> list[NodeState]:
     """Return the running nodes that have a membership table."""
@@ -27,9 +25,10 @@ class _TableHistory:
         self.before: dict[str, dict[str, SwimMember]] = {}
 
     def __call__(self, state: State) -> str | None:
+        is_minimal = state.has("started_at")
         for node in state.values():
             # A minimal member restarts with a full table, which reveals no restart.
-            if "started_at" in node:
+            if is_minimal and "started_at" in node:
                 if self.started_at.get(node.name) != node.started_at:
                     self.before.pop(node.name, None)
                     self.seen.pop(node.name, None)
@@ -66,7 +65,6 @@ class _TableHistory:
 @invariant(
     "A member never suspects itself, and only it increments its incarnation.",
     cite="SWIM, section 4.2",
-    needs=TABLES,
 )
 class OwnsIncarnation(_TableHistory):
     """Tracks the highest incarnation that each member has announced."""
@@ -97,9 +95,7 @@ class OwnsIncarnation(_TableHistory):
 
 
 @invariant(
-    "A table entry is only replaced by one that overrides it.",
-    cite="SWIM, section 4.2",
-    needs=TABLES,
+    "A table entry is only replaced by one that overrides it.", cite="SWIM, section 4.2"
 )
 class MonotonicUpdates(_TableHistory):
     """Tracks each node's previous entry for each member."""
@@ -119,10 +115,7 @@ class MonotonicUpdates(_TableHistory):
         return None
 
 
-@invariant(
-    "Until its tombstone expires, a dead member needs a higher incarnation.",
-    needs=TABLES,
-)
+@invariant("Until its tombstone expires, a dead member needs a higher incarnation.")
 class NoResurrection(_TableHistory):
     """Tracks tombstones, including those that the node has failed to keep."""
 

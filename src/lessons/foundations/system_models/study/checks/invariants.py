@@ -41,7 +41,7 @@ def AtMostOnce(state: State) -> str | None:
 @invariant("A reply gives the balance just after its deposit, which is never undone.")
 def RepliesMatchBalance(sim: Simulation) -> Iterator[str]:
     """Every deposit raises the balance, so no two can have the same result."""
-    results = [each.value for each in sim.trace.history() if each.outcome == "ok"]
+    results = [each.value for each in sim.history() if each.outcome == "ok"]
     server = sim.state["server"]
     for result, times in Counter(results).items():
         if times > 1:

@@ -32,6 +32,8 @@ def missing(state: State) -> list[int]:
 
 def dropped(state: State) -> int:
     """Return the total number of messages that nodes have counted as dropped."""
+    if not state.has("dropped"):
+        return 0
     return sum(node.dropped for node in state.values() if "dropped" in node)
 
 

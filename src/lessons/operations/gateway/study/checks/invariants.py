@@ -165,10 +165,7 @@ def incarnations(sim: Simulation) -> Iterator[dict[Delivered, list[Sent]]]:
         yield dict(incarnation.values())
 
 
-@invariant(
-    "A gateway makes at most 1.2 calls per request, plus 3 every 10 seconds.",
-    needs={"calls": "WatchedGateway"},
-)
+@invariant("A gateway makes at most 1.2 calls per request, plus 3 every 10 seconds.")
 def RetriesWithinBudget(state: State) -> str | None:
     """Check the number of calls, counting both retries and hedges."""
     for gateway in state.watching("calls"):

@@ -30,11 +30,7 @@ N = TypeVar("N")
 
 def live_nodes(world: World, kind: Callable[..., N]) -> list[N]:
     """Return the running nodes of a class."""
-    return [
-        cast(N, it.process.node)
-        for it in world.machines.values()
-        if it.process and isinstance(it.process.node, cast(type, kind))
-    ]
+    return world.running(cast("type[N]", kind))
 
 
 class AfterEvaluation:
@@ -239,6 +235,8 @@ def FiringAlertIsNotified(sim: Simulation) -> str | None:
 
 def NoResolvedAlertReturns(sim: Simulation) -> str | None:
     """Eventually, no alert manager considers an alert firing that has been resolved."""
+    if not sim.world.has(WatchedAlertManager):  # The listing has no such state.
+        return None
     for monitor in live_nodes(sim.world, MonitorProbe):
         for replica in live_nodes(sim.world, WatchedAlertManager):
             for id, alert in replica.cluster_state.firing.items():

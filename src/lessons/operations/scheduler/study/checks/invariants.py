@@ -33,8 +33,14 @@ class SchedulerInvariant(NodeInvariant):
         self.seen: dict[Any, Any] = {}
         self.accepted: dict[str, int] = {}
 
+    def minimal_schedulers(self, state: State) -> list[Any]:
+        """Return the listing's scheduler, if this run has it and it is up."""
+        return [] if state.has("tasks") else self.nodes(state, "accepted")
+
     def schedulers(self, state: State) -> list[Any]:
         """Return the schedulers that consider themselves active."""
+        if state.has("accepted"):
+            return []
         return [each for each in self.nodes(state, "tasks") if each.active]
 
     def executions(self, state: State) -> Iterator[tuple[Any, tuple[int, ...]]]:
@@ -54,7 +60,7 @@ class SharingIncentive(SchedulerInvariant):
     """Applies to one worker and equally weighted users with unlimited demand."""
 
     def __call__(self, state: State) -> str | None:
-        for scheduler in self.schedulers(state) + self.nodes(state, "accepted"):
+        for scheduler in self.schedulers(state) + self.minimal_schedulers(state):
             board = board_of(scheduler)
             users = {task.owner for task in board.pending}
             self.seen["workers"] = max(len(board.workers), self.seen.get("workers", 0))
@@ -118,7 +124,7 @@ class OneResultPerTask(SchedulerInvariant):
     """Holds within one scheduler and, for reported results, across failovers."""
 
     def __call__(self, state: State) -> str | None:
-        for scheduler in self.nodes(state, "accepted"):
+        for scheduler in self.minimal_schedulers(state):
             first = self.accepted = dict(scheduler.accepted) | self.accepted
             for task, attempt in scheduler.accepted:
                 if attempt != first[task]:
@@ -180,7 +186,7 @@ class OneRunPerScheduledTime(SchedulerInvariant):
 
 def AllTasksFinish(sim: Simulation) -> str | None:
     """Every task has finished, unless it or a task of the same run fits nowhere."""
-    for minimal in sim.state.watching("accepted"):
+    for minimal in sim.state.watching("accepted") if sim.state.has("accepted") else ():
         board = board_of(sim.node(minimal.name))
         left = [
             task

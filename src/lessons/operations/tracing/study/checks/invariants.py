@@ -35,10 +35,7 @@ MAX_EXPORT_DELAY = 15.0  # Seconds, including retries and tail sampling.
 
 def live_nodes(world: World, kind: type[N]) -> list[N]:
     """Return the running nodes of a class."""
-    nodes = (
-        machine.process.node for machine in world.machines.values() if machine.process
-    )
-    return [node for node in nodes if isinstance(node, kind)]
+    return world.running(kind)
 
 
 def stored(collector: TraceCollector) -> list[TraceTree]:

@@ -100,8 +100,10 @@ class WorkflowInvariant(NodeInvariant):
 
     def instances(self, state: State) -> Iterator[WorkflowInstance]:
         """All workflows, if the service is up."""
-        for service in self.current_services(state):
-            yield from service.history_store.instances.values()
+        if state.has("state"):
+            for service in self.current_services(state):
+                yield from service.history_store.instances.values()
+            return
         for service in self.nodes(state, "histories"):
             for workflow_id, events in service.histories.items():
                 yield translated(workflow_id, events)
@@ -119,7 +121,9 @@ class HistoryReplays(WorkflowInvariant):
         self.deployed: dict[Program, str] = {}
 
     def __call__(self, state: State) -> str | None:
-        for worker in self.nodes(state, "replayed") + self.nodes(state, "code"):
+        for worker in self.nodes(
+            state, "replayed" if state.has("replayed") else "code"
+        ):
             self.deployed |= {
                 program: name for name, program in worker.programs.items()
             }

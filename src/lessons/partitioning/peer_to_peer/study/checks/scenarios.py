@@ -6,7 +6,7 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from lessons.check import Delivers, Sweep, invariant, with_mixin
+from lessons.check import Delivers, NotChecked, Sweep, invariant, with_mixin
 from lessons.partitioning.peer_to_peer import Peer, PeerOptions, id_of, nearest
 from lessons.partitioning.peer_to_peer.study import minimal_scenarios
 from lessons.partitioning.peer_to_peer.study.checks.common import (
@@ -20,6 +20,7 @@ from lessons.partitioning.peer_to_peer.study.checks.invariants import (
     FindsClosest,
     TtlRespected,
     ValueAvailable,
+    members,
 )
 from lessons.partitioning.peer_to_peer.study.checks.workload import (
     EphemeralPort,
@@ -27,6 +28,7 @@ from lessons.partitioning.peer_to_peer.study.checks.workload import (
     WatchedPeer,
 )
 from lessons.sim import Link, LogNormal, Nemesis, Simulation
+from lessons.sim.invariants import Verdict
 
 #: These names have IDs with distinct 4-bit prefixes, which keeps their tree shallow.
 PEOPLE = (
@@ -162,9 +164,9 @@ def turnover(seed: int) -> Simulation:
 
 
 @invariant("With complete routing tables, a lookup returns the k closest other peers.")
-def LookupsAreExact(sim: Simulation) -> str | None:
+def LookupsAreExact(sim: Simulation) -> Verdict:
     """``FindsClosest`` is a safety property if the tables need no time to converge."""
-    return FindsClosest(sim)
+    return FindsClosest(sim) if members(sim) else NotChecked("no peer is online")
 
 
 SWEEPS = {

@@ -89,7 +89,7 @@ class ReadYourWrites(SessionInvariant):
 
 def check_history(sim: Simulation, model: str) -> str | None:
     """Report a history that violates the model, or that its checker cannot decide."""
-    holds = MODELS[model](sim.trace.history())
+    holds = MODELS[model](sim.history())
     if holds is None:
         return f"could not decide whether the history is {model}"
     return None if holds else f"the history is not {model}"

@@ -130,7 +130,7 @@ class Durability:
         for node in replicas(state):
             count = node.seen.get(node.name, 0)
             applied = self.done.get(node.name, 0)
-            if "completed" in node:
+            if state.has("completed") and "completed" in node:
                 applied = max(applied, node.completed)
             if count < applied:
                 return f"{node.name.title()} completed update {applied}, but lacks it"

@@ -144,7 +144,6 @@ class AuditedMaster(Master):
 @invariant(
     "Replicas with the same version and serial number contain the same bytes.",
     cite=f"{GFS}, section 3.1",
-    needs={"checksums": "WatchedServer"},
 )
 def ReplicasAreIdentical(state: State) -> str | None:
     """Compare the checksums of all replicas."""

@@ -12,8 +12,9 @@ from itertools import pairwise
 from math import inf
 from typing import TYPE_CHECKING, Any, ClassVar
 
-from lessons.check import Model, invariant, linearizable
+from lessons.check import Model, NotChecked, invariant, linearizable
 from lessons.minimal import object_store as minimal
+from lessons.sim.invariants import Verdict
 from lessons.storage.object_store import StorageNode, erasure_code
 from lessons.storage.object_store.data.blobs import etag_of
 from lessons.storage.object_store.metadata.records import DAY, NULL, VersionStack
@@ -31,6 +32,8 @@ if TYPE_CHECKING:
     from lessons.sim import Simulation, State
     from lessons.sim.world import World
 
+NO_OBJECTS = NotChecked("no object has been stored")
+
 
 class StripeInvariant:
     """Base class of the invariants that compare the metadata with the disks."""
@@ -44,14 +47,14 @@ class StripeInvariant:
 class ObjectsAreIntact(StripeInvariant):
     """Compares the files with the checksums in the metadata."""
 
-    def __call__(self, state: State) -> str | None:
+    def __call__(self, state: State) -> Verdict:
         for stripe in self.stripes:
             if (count := len(stripe.intact(self.world))) < stripe.needed:
                 return (
                     f"the object {stripe.key!r} has {count} intact fragments, "
                     f"but needs {stripe.needed}"
                 )
-        return None
+        return None if self.stripes.stripes else NO_OBJECTS
 
 
 @invariant(
@@ -61,7 +64,7 @@ class ObjectsAreIntact(StripeInvariant):
 class FragmentsAreStored(StripeInvariant):
     """Disk failures may corrupt files, but only the store itself removes them."""
 
-    def __call__(self, state: State) -> str | None:
+    def __call__(self, state: State) -> Verdict:
         machines = self.world.machines
         for stripe in self.stripes:
             placed = [(disk, file) for disk, file, _ in stripe.fragments if disk]
@@ -74,7 +77,7 @@ class FragmentsAreStored(StripeInvariant):
                     f"the object {stripe.key!r} has fragments on {len(disks)} disks "
                     f"instead of {expected}"
                 )
-        return None
+        return None if self.stripes.stripes else NO_OBJECTS
 
 
 @invariant("No version is removed before its lifecycle rule allows it.")
@@ -240,8 +243,10 @@ class BucketModel(Model):
 
 
 @invariant("Puts, gets and deletes are linearizable.")
-def OperationsAreLinearizable(sim: Simulation) -> str | None:
+def OperationsAreLinearizable(sim: Simulation) -> Verdict:
     """Check the history against ``BucketModel``."""
+    if not called(sim, *BucketModel.operations):
+        return NotChecked("no operation was recorded")
     for get in succeeded(sim, "get"):
         if get.value == "a mixture":  # No order of the operations could explain it.
             return f"{get.client.title()} got a mixture of bytes that no client put"

@@ -53,6 +53,8 @@ def Durable(state: State) -> str | None:
         if rows in states and rows not in states[acked:]:
             difference = _difference(rows, states[acked])
             return f"a write acknowledged to {name} was undone: {difference}"
+    if not state.has("highest"):  # Only some scenarios have readers.
+        return None
     for store in state.watching("rows"):
         stored = int(store.rows.get("n", 0))
         for reader in state.watching("highest"):
