@@ -23,14 +23,14 @@ HINTS = [
     "The result of a merge need not be in `states`, and that is not an error.",
 ]
 
-Merge = Callable[[Any, Any], Any]
-Checker = Callable[[Merge, Sequence[Any]], str | None]
+Join = Callable[[Any, Any], Any]
+Checker = Callable[[Join, Sequence[Any]], str | None]
 
 
-def broken_law(merge: Merge, states: Sequence[Any]) -> str | None: ...
+def broken_law(merge: Join, states: Sequence[Any]) -> str | None: ...
 
 
-def first_broken(merge: Merge, states: Sequence[Any]) -> str | None:
+def first_broken(merge: Join, states: Sequence[Any]) -> str | None:
     if any(merge(a, a) != a for a in states):
         return "idempotent"
     if any(merge(a, b) != merge(b, a) for a, b in product(states, repeat=2)):
@@ -41,22 +41,22 @@ def first_broken(merge: Merge, states: Sequence[Any]) -> str | None:
     return None
 
 
-def two_laws(merge: Merge, states: Sequence[Any]) -> str | None:
+def two_laws(merge: Join, states: Sequence[Any]) -> str | None:
     found = first_broken(merge, states)
     return None if found == "associative" else found
 
 
-def adjacent_pairs(merge: Merge, states: Sequence[Any]) -> str | None:
+def adjacent_pairs(merge: Join, states: Sequence[Any]) -> str | None:
     found = first_broken(merge, states)
     commutes = all(merge(a, b) == merge(b, a) for a, b in pairwise(states))
     return None if found == "commutative" and commutes else found
 
 
-def first_state_only(merge: Merge, states: Sequence[Any]) -> str | None:
+def first_state_only(merge: Join, states: Sequence[Any]) -> str | None:
     return first_broken(merge, states[:1])
 
 
-def requires_closure(merge: Merge, states: Sequence[Any]) -> str | None:
+def requires_closure(merge: Join, states: Sequence[Any]) -> str | None:
     if any(merge(a, b) not in states for a, b in product(states, repeat=2)):
         return "associative"
     return first_broken(merge, states)
@@ -73,7 +73,7 @@ BUGS = {
 
 
 def samples(attempt: Checker, rng: Random) -> Iterator[Callable[[], None]]:
-    def expect(law: str | None, name: str, merge: Merge, states: list[Any]) -> None:
+    def expect(law: str | None, name: str, merge: Join, states: list[Any]) -> None:
         given = f"merge returns {name}; the states are {states}"
         expect_equal(attempt(merge, states), law, given=given)
 

@@ -26,15 +26,15 @@ HINTS = [
     "A field conflicts only if its three values are all different.",
 ]
 
-Record = dict[str, Any]
-Merge = Callable[[Record, Record, Record], tuple[Record, set[str]]]
+Fields = dict[str, Any]
+Merge = Callable[[Fields, Fields, Fields], tuple[Fields, set[str]]]
 MISSING = object()
 
 
-def merge(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[str]]: ...
+def merge(before: Fields, mine: Fields, theirs: Fields) -> tuple[Fields, set[str]]: ...
 
 
-def by_field(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[str]]:
+def by_field(before: Fields, mine: Fields, theirs: Fields) -> tuple[Fields, set[str]]:
     merged, undecided = {}, set()
     for field in {**before, **mine, **theirs}:
         old, one, other = (
@@ -49,11 +49,11 @@ def by_field(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[
     return merged, undecided
 
 
-def mine_first(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[str]]:
+def mine_first(before: Fields, mine: Fields, theirs: Fields) -> tuple[Fields, set[str]]:
     return {**theirs, **mine}, set()
 
 
-def guesses(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[str]]:
+def guesses(before: Fields, mine: Fields, theirs: Fields) -> tuple[Fields, set[str]]:
     merged, undecided = by_field(before, mine, theirs)
     return {
         **merged,
@@ -61,7 +61,7 @@ def guesses(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[s
     }, undecided
 
 
-def keeps_all(before: Record, mine: Record, theirs: Record) -> tuple[Record, set[str]]:
+def keeps_all(before: Fields, mine: Fields, theirs: Fields) -> tuple[Fields, set[str]]:
     merged, undecided = by_field(before, mine, theirs)
     return {**before, **merged}, undecided
 
@@ -77,10 +77,10 @@ BUGS = {
 
 def samples(attempt: Merge, rng: Random) -> Iterator[Callable[[], None]]:
     tent, rope, stove, new, other = rng.sample(range(1, 100), 5)
-    without_stove: Record = {"tent": tent, "rope": rope}
+    without_stove: Fields = {"tent": tent, "rope": rope}
     before = {**without_stove, "stove": stove}
 
-    def expect(mine: Record, theirs: Record, merged: Record, *conflicts: str) -> None:
+    def expect(mine: Fields, theirs: Fields, merged: Fields, *conflicts: str) -> None:
         for sides in ((mine, theirs), (theirs, mine)):
             copies = [dict(record) for record in (before, *sides)]
             expect_call(attempt, *copies, returns=(merged, set(conflicts)))
