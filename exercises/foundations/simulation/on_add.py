@@ -1,7 +1,7 @@
 """Apply each addition exactly once.
 
 Apply a request unless it has been applied before. The client retransmits it until it is
-acknowledged, and an acknowledged addition must survive a crash. Replace the `...` below
+acknowledged, and an acknowledged addition must survive a crash. Replace `pass` below
 with your code, in which `self` is the counter, and run the cell.
 
 - `request` has an `amount` and a sequence `number`. Each client counts from 1.

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from dataclasses import replace
 from inspect import iscoroutinefunction
 from random import SystemRandom
 from typing import Any
@@ -101,7 +102,8 @@ def check(
     report = FunctionReport(exercise, found, False, "\n\n".join(notes))
     if report.first_failure is None:
         with exercise.function.replaced_by(attempt):
-            report.search = check_substitute(exercise.function.chapter)
+            search = check_substitute(exercise.function.chapter)
+        report.search = replace(search, diff="")  # It would give the solution away.
     return report
 
 

@@ -72,7 +72,7 @@ class SuggestedEdits(Displayable):
             caption = f"<b>Edit {letter}</b>, in {code(f'`{edit.definition}`')}"
             frame = framed(caption, highlight(self._diff(edit), "diff"))
             parts.append(f'<div data-suggested="{letter}">{frame}</div>')
-        return "".join(parts)
+        return f'<div class="lesson-suggested">{"".join(parts)}</div>'
 
     def _diff(self, edit: Edit) -> str:
         original, _ = versions(self.chapter)
@@ -83,15 +83,12 @@ class SuggestedEdits(Displayable):
 
 
 def check_substitute(chapter: str) -> EditReport:
-    """Run *Test my edit* on code that stands in for a listing.
-
-    The report has no diff, which would repeat a suggestion or give a solution away.
-    """
+    """Run *Test my edit* on code that stands in for a listing."""
     # A view recognises messages by their classes, so it has to be imported afresh.
     report = check_edit(chapter, **declaration(chapter, "questions", "EDITS").view)
     sentences = [each for each in report.sentences if "`check_edit`" not in each]
     player = report.failing_run and _RenderedPlayer(report.failing_run.scene)
-    return replace(report, sentences=sentences, diff="", failing_run=player)
+    return replace(report, sentences=sentences, failing_run=player)
 
 
 class _RenderedPlayer(Player):
