@@ -29,6 +29,15 @@ EXPERIMENTS = {
     "message_queue": "Checkout",
     "gateway": "Server",
     "service_registry": "TrustsSnapshots",
+    "quorums": "User",
+    "sharding": "Shopper",
+    "cache": "Shopper",
+    "consistency_models": "User",
+    "clocks": "WallClockChat",
+    "merkle_trees": "Store",
+    "system_models": "PriceList",
+    "crdts": "Fan",
+    "sketches": "WebServer",
 }
 
 
@@ -67,6 +76,14 @@ def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
         ("message_queue", ", WatchedBroker)", ", Broker)"),
         ("service_registry", ", WatchedRegistry)", ", Registry)"),
         ("gateway", ", WatchedGateway, ", ", Gateway, "),
+        ("quorums", "(WatchedClient", "(RegisterClient"),
+        ("sharding", "(WatchedClient", "(StoreClient"),
+        ("cache", "(WatchedClient", "(CacheAsideClient"),
+        ("consistency_models", "(WatchedClient", "(SessionClient"),
+        ("clocks", "(WatchedChat", "(ChatNode"),
+        ("merkle_trees", "(WatchedReplica", "(Replica"),
+        ("sketches", "(WatchedAggregator", "(Aggregator"),
+        ("system_models", "(WatchedBroadcast, ", "("),
     ],
 )
 def test_an_invariant_that_sees_nothing_names_the_class_to_use(
@@ -100,6 +117,35 @@ def test_the_picture_shows_the_experiment(
 def test_a_client_that_hides_its_acknowledgements_is_refused(chapter: str) -> None:
     with pytest.raises(ProtocolUsageError, match="no node watches 'acknowledged'"):
         adapted(chapter, {'watched = ("acknowledged",)': "pass"})
+
+
+def overriding(method: str) -> dict[str, str]:
+    """Return the change that gives an experiment's client a method of its own."""
+    return {"(WatchedClient):": f"(WatchedClient):\n    {method}"}
+
+
+NO_DELETE = "async def write(self, k, v): await self.call('database', Update(k, v))"
+AT_ONCE = {"await self.write(value)": "await self.write(value); await self.read()"}
+
+
+@pytest.mark.parametrize(
+    ("chapter", "changes", "violated"),
+    [
+        ("quorums", {"w=2": "w=1"}, "ReadsLatestWrite"),
+        ("quorums", {"w=2": "w=1", **AT_ONCE}, "ReadsLatestWrite"),
+        ("cache", overriding(NO_DELETE), "NoStaleReads"),
+        (
+            "consistency_models",
+            {"started =": "self.token = 0; started ="},
+            "MonotonicReads",
+        ),
+        ("sharding", {", WatchedServer):": ",):"}, "Linearizable"),
+    ],
+)
+def test_an_experiment_with_a_mistake_violates_its_invariant(
+    chapter: str, changes: dict[str, str], violated: str
+) -> None:
+    assert adapted(chapter, changes)["trace"].violation.invariant == violated
 
 
 def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:

@@ -52,6 +52,7 @@ def remedy(query: Query, kinds: Iterable[type[Node]], module: str) -> str:
     if not plain or not in_study or chapter not in chapters():
         return ""
     declaration(chapter, "checks.scenarios", "SWEEPS")  # This imports the classes.
+    plain |= {base for k in plain for base in k.__mro__ if is_listing(base.__module__)}
     found = [k for k in _classes(package + in_study) if _base(k) in plain]
     best = min((k for k in found if matches(query, k)), key=_rank, default=None)
     if best is None:

@@ -25,6 +25,7 @@ from lessons.sim.machine import Machine
 from lessons.sim.missed_faults import is_aimed_by_reader, report_miss
 from lessons.sim.nemesis import Nemesis
 from lessons.sim.network import Link, Network
+from lessons.sim.observers import still_observed
 from lessons.sim.operation import TIMEOUT, complete
 from lessons.sim.state import NotChecked, State
 from lessons.sim.world import World
@@ -115,6 +116,7 @@ class Simulation:
         if not (isinstance(kind, type) and issubclass(kind, Node)):
             raise TypeError(f"kind is {kind!r}: it must be a subclass of Node")
         _check_parameters(kind, parameters)
+        kind = still_observed(kind)
         wanted = (
             list(names)
             if isinstance(names, Iterable) and not isinstance(names, str)

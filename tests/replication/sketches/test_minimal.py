@@ -46,8 +46,8 @@ def test_guarantees_hold_for_more_seeds() -> None:
 @pytest.mark.parametrize(
     "design",
     [
-        with_mixin(MergesEveryReport, minimal_scenarios.Dashboard),
-        with_mixin(TrustsArrivalOrder, minimal_scenarios.Dashboard),
+        with_mixin(MergesEveryReport, minimal_scenarios.WatchedAggregator),
+        with_mixin(TrustsArrivalOrder, minimal_scenarios.WatchedAggregator),
     ],
 )
 def test_naive_aggregators_are_caught(design: Any) -> None:

@@ -68,6 +68,11 @@ class WatchedReplica(Replica):
         """The first hexadecimal digits of each node's hash."""
         return {node: each.hex()[:4] for node, each in self.tree.hashes.items()}
 
+    def store(self, item: Item) -> None:
+        """Store an item, and show the result."""
+        super().store(item)
+        self.items = self.lookup(self.disk.keys())
+
     def merge(self, items: Iterable[Item]) -> None:
         """Apply a peer's items, and show the result."""
         super().merge(items)
@@ -87,7 +92,6 @@ class WatchedReplica(Replica):
     def ask_write(self, key: str = KEYS[0], value: str = "2") -> None:
         """Write to this replica only."""
         self.store(Item(key, int(1000 * self.now), value))
-        self.items = self.lookup(self.disk.keys())
         self.written = (self.now, self.tree.bucket_of(key))
 
     async def ask_repair(self) -> None:
@@ -202,7 +206,6 @@ class RandomReplica(WatchedReplica):
             key, value = self.rng.choice(KEYS), str(self.rng.randrange(100))
             item = Item(key, int(self.now / 2), value)
             self.store(item)
-            self.items = self.lookup(self.disk.keys())
             self.note("wrote", item=item)
             await self.sleep(self.rng.uniform(0.3, 1.2))
 

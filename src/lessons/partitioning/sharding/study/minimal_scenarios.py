@@ -28,6 +28,7 @@ from lessons.sim import (
     Uniform,
     script,
 )
+from lessons.sim.world import World
 from lessons.trace.decode import Decoder
 from lessons.trace.history import Operation, history
 
@@ -101,13 +102,13 @@ class WatchedServer(Server):
         self.show()
 
 
-class Shopper(StoreClient):
+class WatchedClient(StoreClient):
     """Records its operations. ``steps`` counts their calls and returns."""
 
     watched = ("steps",)
     steps = 0
 
-    async def perform(self, key: str, value: str | None) -> None:
+    async def execute(self, key: str, value: str | None = None) -> str | None:
         """Read or write a key, and record the outcome."""
         if value is None:
             operation = self.begin("get", key)
@@ -115,12 +116,23 @@ class Shopper(StoreClient):
             operation = self.begin("put", key, value)
         self.steps += 1
         try:
-            result = await self.execute(key, value)
+            result = await super().execute(key, value)
         except TimedOut:
             operation.unknown("timeout")
-        else:
-            operation.ok(result if value is None else None)
-        self.steps += 1
+            raise
+        finally:
+            self.steps += 1
+        operation.ok(result if value is None else None)
+        return result
+
+
+class Shopper(WatchedClient):
+    """Reads and writes on request."""
+
+    async def perform(self, key: str, value: str | None) -> None:
+        """Read or write a key, and give up after a timeout."""
+        with suppress(TimedOut):
+            await self.execute(key, value)
 
     async def ask_read(self) -> None:
         """Read the cart."""
@@ -206,14 +218,14 @@ class OneEntryPerEpoch:
 class HistoryInvariant:
     """An invariant that depends on what the clients asked and were told."""
 
-    def __init__(self, sim: Simulation) -> None:
-        self.sim = sim
+    def __init__(self, world: World) -> None:
+        self.world = world
         self.steps: list[int] = []
         self.decoder = Decoder()
 
     def history(self) -> tuple[Operation, ...]:
         """Return the operations so far, without decoding the whole trace again."""
-        self.decoder.follow(self.sim.world.kernel.log)
+        self.decoder.follow(self.world.kernel.log)
         return history(self.decoder.events)
 
     def has_news(self, state: State) -> bool:
@@ -259,8 +271,8 @@ class NoLostWrites(HistoryInvariant):
         "The primary in the current map has every acknowledged write or a later one."
     )
 
-    def __init__(self, sim: Simulation) -> None:
-        super().__init__(sim)
+    def __init__(self, world: World) -> None:
+        super().__init__(world)
         self.stale: dict[str, set[str | None]] = {}
 
     def __call__(self, state: State) -> str | None:
@@ -281,7 +293,7 @@ class NoLostWrites(HistoryInvariant):
 def cluster(seed: int | str = 1, *, design: type[Server] = Server) -> Simulation:
     """Build two servers, the manager and three clients. A message takes 10 ms."""
     sim = Simulation(seed, network=Link(Constant(0.01)), disk=DiskModel(keep=0.0))
-    sim.set_invariants([NoLostWrites(sim), Linearizable(sim)])
+    sim.set_invariants([NoLostWrites, Linearizable])
     sim.add("config", WatchedManager, initial=SHARDS)
     sim.add(SERVERS, with_mixin(design, WatchedServer), initial=SHARDS)
     sim.add(("alice", "bob"), Shopper)
@@ -299,7 +311,7 @@ def write_during_copy(design: type[Server] = Server) -> Simulation:
 def opening(design: type[Server]) -> Simulation:
     """Like ``write_during_copy``, but runs on until a client notices the loss."""
     sim = write_during_copy(design)
-    sim.set_invariants([Linearizable(sim)])
+    sim.set_invariants([Linearizable])
     return sim
 
 
@@ -332,7 +344,7 @@ def busy_store(
 ) -> Simulation:
     """Three clients use a moving shard, with 10% message loss and random crashes."""
     sim = Simulation(seed, network=Link(Uniform(0.001, 0.03), loss=0.1))
-    sim.set_invariants([NoLostWrites(sim), OneEntryPerEpoch])
+    sim.set_invariants([NoLostWrites, OneEntryPerEpoch])
     sim.add("config", WatchedManager, initial=SHARDS)
     sim.add(SERVERS, with_mixin(design, WatchedServer), initial=SHARDS)
     sim.add(("alice", "bob", "carol"), BusyShopper)

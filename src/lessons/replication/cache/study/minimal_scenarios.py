@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from contextlib import suppress
 from random import Random
 from typing import Any
 
@@ -41,27 +42,12 @@ class Expiring:
     expires: float
 
 
-class SlowDatabase(Database):
-    """Starts with a price of 10, and takes time to reply to a query or to update."""
+class WatchedDatabase(Database):
+    """Shows the price and the number of queries to the pictures."""
 
     watched = ("price", "queries", "loads", "replies")
-    held: list[Record] | None = None
-
-    def __init__(self, query_time: float, update_time: float = 0.0) -> None:
-        super().__init__()
-        self.query_time = query_time
-        self.update_time = update_time
-
-    def start(self) -> None:
-        """Start with no queries."""
-        self.queries = 0
-        self.replies: tuple[tuple[str, str], ...] = ()
-        super().start()
-
-    def current(self, key: str) -> Record:
-        """Return the stored record, or the initial price."""
-        record = super().current(key)
-        return record if record.version else Record("10", version=0)
+    queries = 0
+    replies: tuple[tuple[str, str], ...] = ()  # Those that are not yet sent.
 
     @property
     def price(self) -> str:
@@ -72,6 +58,27 @@ class SlowDatabase(Database):
     def loads(self) -> int:
         """The number of queries in progress."""
         return len(self.replies)
+
+    def on_query(self, sender: str, request: Query) -> None:
+        """Answer and count a query."""
+        super().on_query(sender, request)
+        self.queries += 1
+
+
+class SlowDatabase(WatchedDatabase):
+    """Starts with a price of 10, and takes time to reply to a query or to update."""
+
+    held: list[Record] | None = None
+
+    def __init__(self, query_time: float, update_time: float = 0.0) -> None:
+        super().__init__()
+        self.query_time = query_time
+        self.update_time = update_time
+
+    def current(self, key: str) -> Record:
+        """Return the stored record, or the initial price."""
+        record = super().current(key)
+        return record if record.version else Record("10", version=0)
 
     def reply(self, message: Any) -> None:
         """Send a reply, unless ``on_query`` is going to send it later."""
@@ -88,7 +95,6 @@ class SlowDatabase(Database):
         self.held = records
         super().on_query(sender, request)
         self.held = None
-        self.queries += 1
         for record in records:
             self.replies += ((sender, record.value),)
             await self.sleep(self.query_time)
@@ -154,36 +160,52 @@ class WatchedClient(CacheAsideClient):
             self.written = reply
         return reply
 
-    async def read_key(self, key: str) -> None:
+    async def read(self, key: str) -> Record:
         """Read a key and record the result."""
         begun = self.now
         self.status = "reading"
         try:
-            record = await self.read(key)
+            record = await super().read(key)
         except TimedOut:
             self.status = "timed out"
-            return
+            raise
         self.status = f"read {record.value}"
         self.completed += (
             PriceOperation("read", key, record.version, begun, self.now),
         )
+        return record
 
-    async def write_key(self, key: str, value: str) -> None:
+    async def write(self, key: str, value: str) -> None:
         """Write a key, and record whether its invalidation was acknowledged."""
         begun = self.now
         self.status = f"writing {value}"
         self.written = None
-        done = True
         try:
-            await self.write(key, value)
+            await super().write(key, value)
         except TimedOut:
-            done = False
-        self.status = f"wrote {value}" if done else "timed out"
+            self.status = "timed out"
+            self.record_write(key, begun, done=False)
+            raise
+        self.status = f"wrote {value}"
+        self.record_write(key, begun, done=True)
+
+    def record_write(self, key: str, begun: float, done: bool) -> None:
+        """Record a write, if the database has confirmed its update."""
         if self.written is not None:
             version = self.written.version
             self.completed += (
                 PriceOperation("write", key, version, begun, self.now, done),
             )
+
+    async def read_key(self, key: str) -> None:
+        """Read a key, and give up after a timeout."""
+        with suppress(TimedOut):
+            await self.read(key)
+
+    async def write_key(self, key: str, value: str) -> None:
+        """Write a key, and give up after a timeout."""
+        with suppress(TimedOut):
+            await self.write(key, value)
 
     async def ask_read(self) -> None:
         """Read the price."""

@@ -36,10 +36,25 @@ class DistinctCount:
         self.cells = [self.count() + other.count()]
 
 
-class WebServer(minimal.Server):
-    """A server that receives one of its ``visits`` every 20 ms."""
+class WatchedServer(minimal.Server):
+    """A server that exposes its events and its sketch to pictures and invariants."""
 
     watched = ("incarnation", "items", "cells")
+    items: tuple[Any, ...] = ()
+
+    def add(self, item: Any) -> None:
+        """Add an event to the sketch, and record it independently."""
+        super().add(item)
+        self.items += (item,)
+
+    @property
+    def cells(self) -> tuple[int, ...]:
+        """The server's sketch."""
+        return tuple(self.sketch.cells)
+
+
+class WebServer(WatchedServer):
+    """A server that receives one of its ``visits`` every 20 ms."""
 
     def __init__(self, empty: Any, visits: Sequence[Any]) -> None:
         super().__init__(empty)
@@ -48,7 +63,6 @@ class WebServer(minimal.Server):
     def start(self) -> None:
         """Start serving. After a restart, the same visitors come again."""
         super().start()
-        self.items: tuple[Any, ...] = ()
         self.spawn(self.serve())
 
     async def serve(self) -> None:
@@ -56,15 +70,9 @@ class WebServer(minimal.Server):
         for item in self.visits:
             await self.sleep(0.02)
             self.add(item)
-            self.items += (item,)
-
-    @property
-    def cells(self) -> tuple[int, ...]:
-        """The server's sketch."""
-        return tuple(self.sketch.cells)
 
 
-class Dashboard(minimal.Aggregator):
+class WatchedAggregator(minimal.Aggregator):
     """An aggregator that exposes its merged sketch to pictures and invariants."""
 
     watched = ("cells", "received")
@@ -143,7 +151,7 @@ def website(
     visits: Sequence[Sequence[Any]],
     checks: Sequence[Callable[[Any], Callable[[State], str | None]]],
     *,
-    aggregator: type[Dashboard] = Dashboard,
+    aggregator: type[WatchedAggregator] = WatchedAggregator,
     seed: int = 1,
     network: Link | None = None,
 ) -> Simulation:
@@ -171,7 +179,7 @@ def shared_registers(design: type[minimal.HyperLogLog]) -> Simulation:
 
 def overtaken_report(design: type[minimal.Aggregator]) -> Simulation:
     """The first report of s1 arrives after its second."""
-    dashboard = cast(type[Dashboard], with_mixin(design, Dashboard))
+    dashboard = cast(type[WatchedAggregator], with_mixin(design, WatchedAggregator))
     visits = ["ABCDEFGHIJKL", "A", "B"]
     sim = website(
         minimal.HyperLogLog(4), visits, [MergeEqualsUnion], aggregator=dashboard
@@ -181,7 +189,7 @@ def overtaken_report(design: type[minimal.Aggregator]) -> Simulation:
 
 
 def unreliable(
-    seed: int, empty: Any, aggregator: type[Dashboard] = Dashboard
+    seed: int, empty: Any, aggregator: type[WatchedAggregator] = WatchedAggregator
 ) -> Simulation:
     """Nodes crash, and reports are lost, duplicated and reordered."""
     rng = Random(seed)

@@ -26,13 +26,13 @@ from lessons.foundations.clocks.study.checks.naive import (
 from lessons.foundations.clocks.study.checks.random_inputs import INPUT_SWEEP
 from lessons.foundations.clocks.study.checks.workload import (
     Branch,
-    Chat,
     ClockFactory,
     ClockReader,
     GossipNode,
     HybridOrder,
     LamportOrder,
     MinimalBranch,
+    WatchedChat,
     hybrid_clock,
     lamport_clock,
 )
@@ -102,7 +102,7 @@ def chat(
     """Three users chat while their clocks are skewed and stepped by up to 2 s."""
     hybrid = [CloseToWallClock] if clock in (hybrid_clock, HybridOrder) else []
     sim = Simulation(seed, network=JITTER, invariants=(ClockCondition, *hybrid))
-    sim.add(PEOPLE, Chat, clock=clock, members=PEOPLE)
+    sim.add(PEOPLE, WatchedChat, clock=clock, members=PEOPLE)
     rng = sim.world.rng_for("clocks")
     for name in PEOPLE:
         for time in (0.0, rng.uniform(0, 2)):
@@ -187,7 +187,7 @@ def chat_room(
     sim = Simulation(seed, network=network, invariants=(ClockCondition,))
     if clock is SynchronisedClockOrder:
         sim.add("clock", TimeServer)
-    sim.add(PEOPLE, Chat, clock=clock, members=PEOPLE)
+    sim.add(PEOPLE, WatchedChat, clock=clock, members=PEOPLE)
     sim.world.machine("bob").clock.step(skew)
     return sim
 

@@ -25,21 +25,24 @@ from lessons.node import Node, TimedOut, message
 # A chat
 
 #: Creates a node's clock, an object with the methods ``tick`` and ``receive``.
-ClockFactory = Callable[["Chat"], Any]
+ClockFactory = Callable[["WatchedChat"], Any]
 
 
-class Chat(minimal.ChatNode):
+class WatchedChat(minimal.ChatNode):
     """The minimal chat with a choice of clock, and its state exposed for pictures."""
 
     watched: ClassVar[tuple[str, ...]] = ("posts", "window", "skew")
 
-    def __init__(self, members: Sequence[str], clock: ClockFactory) -> None:
+    def __init__(
+        self, members: Sequence[str], clock: ClockFactory | None = None
+    ) -> None:
         super().__init__(members)
         self.make_clock = clock
 
     def start(self) -> None:
         super().start()
-        self.clock = self.make_clock(self)
+        if self.make_clock:
+            self.clock = self.make_clock(self)
 
     @property
     def skew(self) -> float:
@@ -52,17 +55,17 @@ class Chat(minimal.ChatNode):
         return max(0, round(1000 * self.now))
 
 
-def lamport_clock(node: Chat) -> Any:
+def lamport_clock(node: WatchedChat) -> Any:
     """Keep the clock that the minimal chat has created for itself."""
     return node.clock
 
 
-def vector_clock(node: Chat) -> minimal.VectorClock:
+def vector_clock(node: WatchedChat) -> minimal.VectorClock:
     """Return the minimal vector clock. Sorting its tuples respects causality."""
     return minimal.VectorClock(node.name, node.members)
 
 
-def hybrid_clock(node: Chat) -> minimal.HybridClock:
+def hybrid_clock(node: WatchedChat) -> minimal.HybridClock:
     """Return the minimal hybrid logical clock."""
     return minimal.HybridClock(node.milliseconds)
 
@@ -70,7 +73,7 @@ def hybrid_clock(node: Chat) -> minimal.HybridClock:
 class LamportOrder:
     """Adapts the full package's Lamport clock to the chat."""
 
-    def __init__(self, node: Chat) -> None:
+    def __init__(self, node: WatchedChat) -> None:
         self.clock = LamportClock(node.name)
 
     def tick(self) -> int:
@@ -83,7 +86,7 @@ class LamportOrder:
 class HybridOrder:
     """Adapts the full package's hybrid clock, by unpacking its timestamps."""
 
-    def __init__(self, node: Chat) -> None:
+    def __init__(self, node: WatchedChat) -> None:
         self.node = node
         self.clock = HybridClock(max_offset_ms=10_000)
 

@@ -4,7 +4,7 @@ from itertools import combinations
 
 from lessons.foundations.clocks.study.checks.invariants import inversions
 from lessons.foundations.clocks.study.checks.scenarios import PEOPLE
-from lessons.foundations.clocks.study.checks.workload import Chat, ClockFactory
+from lessons.foundations.clocks.study.checks.workload import ClockFactory, WatchedChat
 from lessons.minimal.clocks import Post
 from lessons.sim import Constant, Link, Simulation
 
@@ -34,7 +34,7 @@ class Conversation:
         self, clock: ClockFactory, skews: dict[str, float], times: dict[str, float]
     ) -> None:
         sim = Simulation(1, network=Link(Constant(LATENCY)))
-        sim.add(PEOPLE, Chat, clock=clock, members=PEOPLE)
+        sim.add(PEOPLE, WatchedChat, clock=clock, members=PEOPLE)
         for name, skew in skews.items():
             sim.at(0.0).step_clock(name, skew)
         for text, time in times.items():

@@ -92,8 +92,8 @@ def full_disk(seed: int) -> Simulation:
     return sim
 
 
-class Shop(BestEffortBroadcast):
-    """Broadcasts prices on request, and shows its state to checks and pictures."""
+class WatchedBroadcast(BestEffortBroadcast):
+    """Shows the state of any of the three algorithms to checks and pictures."""
 
     watched = ("delivered", "broadcasts", "awaiting", "held")
     broadcasts: tuple[Update, ...] = ()
@@ -108,13 +108,20 @@ class Shop(BestEffortBroadcast):
         """The updates in the hold-back queue, if the algorithm has one."""
         return tuple(getattr(self, "held_back", {}).values())
 
+    def start_broadcast(self, text: str) -> None:
+        """Record an update independently, and broadcast it."""
+        self.broadcasts += (Update(self.name, len(self.broadcasts) + 1, text),)
+        super().start_broadcast(text)
+
+
+class Shop(WatchedBroadcast):
+    """Broadcasts prices on request."""
+
     def ask_set_price(
         self, product: Literal["tea", "coffee"] = "tea", price: int = 6
     ) -> None:
         """Broadcast a new price."""
-        text = f"{product} £{price}"
-        self.broadcasts += (Update(self.name, len(self.broadcasts) + 1, text),)
-        self.start_broadcast(text)
+        self.start_broadcast(f"{product} £{price}")
 
 
 def shops(

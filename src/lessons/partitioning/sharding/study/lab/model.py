@@ -177,6 +177,6 @@ class Store:
 
     def _run_and_check(self, seconds: float) -> None:
         self.sim.run(self.sim.now + seconds)
-        for invariant in (NoLostWrites(self.sim), Linearizable(self.sim)):
+        for invariant in (NoLostWrites(self.sim.world), Linearizable(self.sim.world)):
             if invariant(self.sim.state):
                 self.violated.add(invariant.name)

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from functools import partial
 
-from lessons.check import Succeeds, Sweep, with_mixin
+from lessons.check import Succeeds, Sweep, variant, with_mixin
 from lessons.minimal.consistency_models import (
     Follower,
     Leader,
@@ -110,9 +110,13 @@ def sharded_cluster(
         seed, network=network or Network(FAST, lags), invariants=(LogPrefix,)
     )
     for shard in layout:
-        sim.add(shard.leader, with_mixin(leader, WatchedLeader), shard=shard)
         sim.add(
-            shard.followers, with_mixin(ShardFollower, WatchedFollower), shard=shard
+            shard.leader, variant(leader, watched=WatchedLeader.watched), shard=shard
+        )
+        sim.add(
+            shard.followers,
+            variant(ShardFollower, watched=WatchedFollower.watched),
+            shard=shard,
         )
     sim.add(CLIENTS, WatchedShardedClient, shards=layout, policy=reads)
     return sim

@@ -3,29 +3,32 @@
 from __future__ import annotations
 
 from collections.abc import Awaitable, Callable, Sequence
-from typing import Literal
+from contextlib import suppress
+from typing import Literal, TypeVar
 
 from lessons.minimal.consistency_models import (
     Append,
     Follower,
+    Leader,
     SessionClient,
 )
-from lessons.node import Client, Lock, Node, RpcError, TimedOut
+from lessons.node import Client, Lock, RpcError, TimedOut
 from lessons.replication.consistency_models import ShardedClient
 from lessons.replication.consistency_models.study.checks.invariants import Completed
 from lessons.sim import Simulation
 
 CLIENTS = ("alice", "bob", "carol")
 OPERATIONS_PER_CLIENT = 8
+T = TypeVar("T", bound=int | str | None)
 
 
-class WatchedLeader(Node):
+class WatchedLeader(Leader):
     """Shows the log to invariants and pictures."""
 
     watched = ("log",)
 
 
-class WatchedFollower(Node):
+class WatchedFollower(Follower):
     """Shows the log, and the leader from which it is copied."""
 
     watched = ("log", "leader")
@@ -50,39 +53,49 @@ class Recorder(Client):
         self.session_lock = Lock()
         super().start()
 
-    async def record(
-        self,
-        name: str,
-        action: Callable[[], Awaitable[int | str | None]],
-        key: str,
-        *written: int | str,
-    ) -> None:
+    async def in_turn(self, action: Callable[[], Awaitable[object]]) -> None:
         """Wait for earlier operations to finish, and then perform this one."""
         async with self.session_lock:
             # Operations whose times touch would count as overlapping.
             await self.sleep(0.001)
-            operation = self.begin(name, key, *written)
-            try:
-                result = await action()
-            except (TimedOut, RpcError):
-                operation.unknown("no answer")
-                return
-            operation.ok(result)
-            number = self.latest.number + 1 if self.latest else 1
-            value = written[0] if result is None else result
-            self.latest = Completed(number, name, key, value)
+            with suppress(TimedOut, RpcError):
+                await action()
+
+    async def record(
+        self, name: str, action: Awaitable[T], key: str, *written: int | str
+    ) -> T:
+        """Perform an operation, and record its result."""
+        operation = self.begin(name, key, *written)
+        try:
+            result = await action
+        except (TimedOut, RpcError):
+            operation.unknown("no answer")
+            raise
+        operation.ok(result)
+        number = self.latest.number + 1 if self.latest else 1
+        value = written[0] if result is None else result
+        self.latest = Completed(number, name, key, value)
+        return result
 
 
 class WatchedClient(Recorder, SessionClient):
-    """Uses the minimal store on request."""
+    """Records its operations on the minimal store, and performs them on request."""
+
+    async def put(self, key: str, value: int | str) -> None:
+        """Write a value, and record the outcome."""
+        await self.record("put", super().put(key, value), key, value)
+
+    async def get(self, key: str, replica: str) -> int | str:
+        """Read from a replica, and record the result."""
+        return await self.record("get", super().get(key, replica), key)
 
     async def ask_put(self, key: str, value: int | str) -> None:
         """Write a value."""
-        await self.record("put", lambda: self.put(key, value), key, value)
+        await self.in_turn(lambda: self.put(key, value))
 
     async def ask_get(self, key: str, replica: str) -> None:
         """Read from a replica."""
-        await self.record("get", lambda: self.get(key, replica), key)
+        await self.in_turn(lambda: self.get(key, replica))
 
 
 class WatchedShardedClient(Recorder, ShardedClient):
@@ -90,7 +103,7 @@ class WatchedShardedClient(Recorder, ShardedClient):
 
     async def ask_put(self, key: Literal["x", "y"] = "x", value: int = 2) -> None:
         """Write a value."""
-        await self.record("put", lambda: self.put(key, value), key, value)
+        await self.in_turn(lambda: self.record("put", self.put(key, value), key, value))
 
     async def ask_get(
         self, key: Literal["x", "y"] = "x", follower: Literal["f1", "f2"] = "f2"
@@ -98,7 +111,7 @@ class WatchedShardedClient(Recorder, ShardedClient):
         """Read from follower 1 or 2 of the key's shard, if the policy allows it."""
         first, second = self.shard_for(key).followers
         replica = first if follower == "f1" else second
-        await self.record("get", lambda: self.get(key, replica), key)
+        await self.in_turn(lambda: self.record("get", self.get(key, replica), key))
 
 
 def add_workload(sim: Simulation, replicas: Sequence[str]) -> None:

@@ -79,7 +79,7 @@ class MergeRecord:
     remote: Any
 
 
-class TrackedReplica(Replica):
+class WatchedReplica(Replica):
     """A minimal replica that shows its updates and merges to the simulator."""
 
     watched: ClassVar[tuple[str, ...]] = (
@@ -139,7 +139,7 @@ class TrackedReplica(Replica):
             self.last_merge = MergeRecord(self.now, sender, before, gossip.state.crdt)
 
 
-class Phone(SetCommands, TrackedReplica):
+class Phone(SetCommands, WatchedReplica):
     """Holds a shopping list, and sends it when a script says so."""
 
     def ask_send(self, to: str) -> None:
@@ -147,10 +147,10 @@ class Phone(SetCommands, TrackedReplica):
         self.send(to, Gossip(self.state))
 
 
-class BusyReplica(TrackedReplica):
+class BusyReplica(WatchedReplica):
     """Makes six random updates, and counts them independently of its state."""
 
-    watched = (*TrackedReplica.watched, "completed")
+    watched = (*WatchedReplica.watched, "completed")
 
     def start(self) -> None:
         """Start the workload, or resume it after a restart."""

@@ -11,7 +11,7 @@ from lessons.node import Node, Timer, message
 from lessons.replication.crdts.codec import dumps, loads
 from lessons.replication.crdts.study.checks.observation import (
     MergeRecord,
-    TrackedReplica,
+    WatchedReplica,
 )
 from lessons.replication.crdts.text.rga import RgaText
 from lessons.replication.crdts.validation import Dot
@@ -251,7 +251,7 @@ class Sender(Node):
         self.announce()
 
 
-class WatchedDevice(Sender, TrackedReplica):
+class WatchedDevice(Sender, WatchedReplica):
     """A minimal replica that gossips after updates, instead of periodically.
 
     Args:
