@@ -7,7 +7,7 @@ Vote for the request's value, unless that would break a promise.
   `Vote(ballot, value)` or `None`. `self.save(promised, vote)` sets both, and syncs
   them.
 - `self.broadcast(Accepted(vote), self.learners)` announces a vote.
-- `self.reply(Reject(promised))` refuses a request.
+- `self.reply(Reject(promised))` tells a refused proposer which ballot to exceed.
 """
 
 from collections.abc import Callable, Iterator
@@ -20,7 +20,6 @@ from lessons.minimal.paxos import (
     Accept,
     Accepted,
     Prepare,
-    Reject,
     Vote,
 )
 
@@ -61,17 +60,13 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
     promised = rng.randint(2, 99)
     learners = ["l1", "l2"]
 
-    def expect(ballot: int, vote: Vote | None, rejections: list[Reject]) -> None:
+    def expect(ballot: int, vote: Vote | None) -> None:
         run = Scripted(acceptor, ["p1", *learners], learners=learners)
         run.send(Prepare(promised), "p1")
         request = Accept(ballot, "Alice")
         run.send(request, "p1")
         given = f"an acceptor that has promised ballot {promised} receives `{request}`"
-        expect_equal(
-            {"vote": run.node.vote, "rejections": run.received("p1", Reject)},
-            {"vote": vote, "rejections": rejections},
-            given=given,
-        )
+        expect_equal(run.node.vote, vote, given=f"`self.vote` after {given}")
         expect_equal(
             {name: run.received(name) for name in learners},
             {name: [Accepted(vote)] if vote else [] for name in learners},
@@ -80,10 +75,10 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
 
     def the_promised_ballot_or_a_higher_one_gets_a_vote() -> None:
         for ballot in (promised, promised + rng.randint(1, 9)):
-            expect(ballot, Vote(ballot, "Alice"), [])
+            expect(ballot, Vote(ballot, "Alice"))
 
-    def a_lower_ballot_is_rejected() -> None:
-        expect(promised - 1, None, [Reject(promised)])
+    def a_lower_ballot_gets_no_vote() -> None:
+        expect(promised - 1, None)
 
     yield the_promised_ballot_or_a_higher_one_gets_a_vote
-    yield a_lower_ballot_is_rejected
+    yield a_lower_ballot_gets_no_vote

@@ -65,15 +65,17 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
     def expect(votes: dict[str, bool], outcome: str, story: str) -> None:
         run = Scripted(FUNCTION.class_with(attempt), changes, "coordinator")
         returned = run.spawn(run.node.execute(dict(changes)))
-        for bank in changes:
-            asked = [request.changes for request in run.received(bank, Prepare)]
-            given = f"the changes that bank {bank} is asked to prepare for `{changes}`"
-            expect_equal(asked, [changes], given=given)
-        for bank, yes in votes.items():
-            run.answer(bank, Prepare, Vote(yes))
+        waiting = dict(votes)
+        for bank in list(votes) * 2:  # An attempt may ask them in turn, in any order.
+            if bank in waiting and run.received(bank, Prepare):
+                run.answer(bank, Prepare, Vote(waiting.pop(bank)))
         run.wait(1.0)
         expect_equal(next(iter(returned), "no result"), outcome, given=story)
-        tx = run.received("a", Prepare)[0].tx
+        asked = [bank for bank in changes if run.received(bank, Prepare)]
+        if outcome == COMMITTED or not asked:
+            given = f"the banks that are asked to prepare `{changes}`"
+            expect_equal(asked, list(changes), given=given)
+        tx = run.received(asked[0], Prepare)[0].tx
         if outcome == ABORTED:  # Announcing an abort only saves time.
             given = f"the answer to an inquiry, a second after {story}"
             expect_equal(run.send(Inquiry(tx), "a"), Decision(tx, outcome), given=given)

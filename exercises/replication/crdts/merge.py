@@ -37,6 +37,10 @@ stub = merge
 solution = FUNCTION.original()
 BUGS = {
     "takes the union": FUNCTION.changed("self.entries & other", "self.entries | other"),
+    "compares elements": FUNCTION.changed(
+        "self.entries & other.entries",
+        "frozenset(e for e in self.entries if e.element in other.value)",
+    ),
     "drops shared entries": FUNCTION.changed(
         "self.entries & other.entries", "frozenset()"
     ),
@@ -68,5 +72,10 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
         removed = shared.remove(first)
         expect(shared, removed, removed)
 
+    def an_element_that_is_added_again_keeps_only_its_new_entry() -> None:
+        again = shared.remove(first).add("b", first)
+        expect(shared, again, again)
+
     yield the_additions_of_both_sides_are_kept
     yield a_removed_entry_stays_removed
+    yield an_element_that_is_added_again_keeps_only_its_new_entry

@@ -1,7 +1,7 @@
 """Flush the memtable.
 
-Follow the rule *Flush*, unless the memtable is empty. Call `self.compact()` if that
-leaves more than `self.max_tables` SSTables.
+Follow the rule *Flush*. Call `self.compact()` if that leaves more than
+`self.max_tables` SSTables.
 
 - The dictionary `self.memtable` has `None` for a tombstone. `self.tables` lists the
   SSTables, newest first. `self.logged` counts the writes in `self.log`.
@@ -43,7 +43,6 @@ BUGS = {
     "keeps counting": FUNCTION.changed("self.logged = 0", "pass"),
     "keeps the old log's file": FUNCTION.changed("self.remove_unused_files()", "pass"),
     "never compacts": FUNCTION.changed("self.compact()", "pass"),
-    "writes an empty table": FUNCTION.changed("not self.memtable", "False"),
 }
 SUBTLE_BUGS = {
     "removes the log too early": FUNCTION.changed(
@@ -78,17 +77,10 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
         expected = sorted([tree.tables[0].name, "MANIFEST"])
         expect_equal(files, expected, given=f"the files besides the new log {given}")
 
-    def an_empty_memtable_is_not_flushed() -> None:
-        tree = flushed(0)
-        tree.flush()
-        given = "the number of tables after flushing a new store"
-        expect_equal(len(tree.tables), 0, given=given)
-
     def too_many_tables_are_compacted() -> None:
         counts = [len(flushed(times).tables) for times in (1, 2, 3)]
         given = "the number of tables after 1, 2 and 3 flushes, with `max_tables=2`"
         expect_equal(counts, [1, 2, 1], given=given)
 
     yield the_memtable_becomes_a_table_and_the_log_starts_afresh
-    yield an_empty_memtable_is_not_flushed
     yield too_many_tables_are_compacted
