@@ -14,7 +14,7 @@ foundations/failure_detection:
 foundations/merkle_trees:
   naive.UnsyncedTree: [TreeMatchesStore]
 partitioning/peer_to_peer:
-  minimal_scenarios.AnswersWithAnyContacts: [LookupsAreExact]
+  minimal_scenarios.AnswersWithAnyContacts: [FindsClosest]
 partitioning/sharding:
   naive.NoEpochCheck: [CaughtUp, NoLostWrites]
   naive.TimeoutMeansFailure: [NoLostWrites]
@@ -48,9 +48,9 @@ replication/sketches:
   naive.MergesConservative: [frequencies_merge_exactly]
   naive.OrsRegisters: [distinct_counts_merge_exactly]
 agreement/blockchain:
-  minimal_naive.KeepsFirstBranch: [TreesAreValid, final_check]
-  minimal_naive.KeepsSpentOutputs: [TreesAreValid]
-  minimal_naive.LatestBlockWins: [TreesAreValid, final_check]
+  minimal_naive.KeepsFirstBranch: [Agreement]
+  minimal_naive.KeepsSpentOutputs: [ChainsAreValid, Minted]
+  minimal_naive.LatestBlockWins: [Agreement]
   naive.ChecksOnlyHashLinks: [forged_blocks_do_no_harm]
   naive.Concatenates: [different_parts_have_different_encodings]
   naive.DuplicateLeafMerkleRoot: [forged_blocks_do_no_harm]
@@ -120,10 +120,7 @@ storage/object_store:
   # The commit refers to a fragment that has been collected.
   minimal_scenarios.UnfencedMetadata: [FragmentsAreStored]
 storage/search:
-  minimal_checks.ForgetfulMerge: [minimal_matches_a_fresh_index]
-  minimal_designs.KeepsOldVersions: [minimal_matches_a_fresh_index]
-  minimal_designs.UnsyncedLog: [minimal_matches_a_fresh_index]
-  minimal_designs.one_page_each: [minimal_matches_a_fresh_index]
+  minimal_checks.ForgetfulMerge: [MergePreservesResults]
   naive.CountsDeletedDocuments: [AcknowledgedWritesVisible]
   naive.LocalStatistics: [sharding_preserves_the_ranking]
   # Each of these sees a deleted version again.
@@ -131,9 +128,9 @@ storage/search:
   naive.OnePagePerShard: [sharding_preserves_the_ranking]
   naive.TopFacetsOnly: [facet_errors_are_bounded]
 storage/spatial_database:
-  minimal_designs.FollowsOnePath: [minimal_tree_misses_no_row]
-  minimal_designs.KeepsOldBoxes: [minimal_tree_misses_no_row]
-  minimal_designs.RequiresCovering: [minimal_tree_misses_no_row]
+  minimal_designs.FollowsOnePath: [TreeMatchesFullScan]
+  minimal_designs.KeepsOldBoxes: [TreeMatchesFullScan]
+  minimal_designs.RequiresCovering: [TreeMatchesFullScan]
   naive.DeleteWithoutCondensing: [trees_stay_tight_and_balanced]
   naive.FixedDegreeLength: [indexes_miss_no_row]
   naive.FloatOrientation: [thin_triangles_have_one_orientation]
@@ -155,9 +152,8 @@ storage/storage_engine:
   naive.SplitKeyVersions: [reads_match_a_dictionary]
   naive.UnsyncedRotation: [power_cuts_keep_a_prefix]
 storage/time_series:
-  minimal_designs.ChecksOnlyLeading: [minimal_encoding_is_lossless]
-  minimal_designs.UncappedZeros: [minimal_encoding_is_lossless]
-  minimal_designs.joined_key: [minimal_keys_are_unique]
+  minimal_designs.ChecksOnlyLeading: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
+  minimal_designs.UncappedZeros: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
   naive.AverageOfAverages: [rollups_match_their_samples]
   naive.ConcatenatedKey: [keys_are_unique]
   naive.DropsSeriesRecord: [converges]  # The restarted replica lacks the series.
@@ -165,9 +161,6 @@ storage/time_series:
   naive.LengthOverflow: [encoding_is_lossless]
   naive.TruncatingDivision: [blocks_contain_their_timestamps]
 storage/vector_database:
-  minimal_designs.FiltersAfterwards: [minimal_index_keeps_its_invariants]
-  minimal_designs.IgnoresTombstones: [minimal_index_keeps_its_invariants]
-  minimal_designs.NeverPrunes: [minimal_index_keeps_its_invariants]
   naive.AcceptNaN: [exact_search_is_correct]
   naive.EarlyTermination: [graph_searches_are_complete]
   naive.KnnGraph: [graph_searches_are_complete]
@@ -182,8 +175,6 @@ dataflow/compute:
   naive.NoReexecution: [all_done]
   naive.StaticAssignment: [AllJobsFinish]  # The straggler makes the job too late.
 dataflow/event_processing:
-  minimal_naive.NeverRepeatsGrants: [drains]
-  minimal_naive.NeverResendsItems: [drains]
   naive.AcksBeforeSync: [PipelineRecovers]
   naive.DropsFilteredEvents: [PipelineRecovers]
   naive.GrantsOnce: [PipelineRecovers, UpdateLosesNoEvents]
@@ -207,7 +198,6 @@ operations/deployment:
   naive.NoReadinessCheck: [NoLostRequest]
   naive.SwitchesBeforeReady: [NoLostRequest]
 operations/edge:
-  minimal_designs.SendsOnlyOnChange: [check_convergence]
   naive.NoWillOnTakeover: [each_failed_connection_publishes_its_will]
   naive.OrdersByArrival: [the_newest_reading_wins]
   naive.SendsOnlyDeltas: [check_convergence]

@@ -57,6 +57,13 @@ class RecordingDisk(MemoryDisk):
     def sync(self) -> None:
         self.record.append(None)
 
+    def cut_power(self) -> None:
+        """Lose every change since the last sync, on a disk that started empty."""
+        while self.record and self.record[-1] is not None:
+            self.record.pop()
+        synced = [change for change in self.record if change is not None]
+        self.seen = contents_after(Contents(), synced, ["kept"] * len(synced))
+
 
 @dataclass(frozen=True)
 class Crash:

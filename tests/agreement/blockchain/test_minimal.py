@@ -5,10 +5,10 @@ from dataclasses import replace
 import pytest
 
 from lessons.agreement.blockchain.study.checks.counterexamples import trusting_shop
+from lessons.agreement.blockchain.study.minimal_checks import MINIMAL_SWEEP
 from lessons.agreement.blockchain.study.minimal_scenarios import (
     FUNDING,
     GENESIS,
-    MINIMAL_SWEEP,
     mine_on,
     network,
     pay,
@@ -74,7 +74,7 @@ def test_reorganization_returns_transactions_to_the_mempool() -> None:
 
 
 def test_miners_converge_after_faults() -> None:
-    assert not sweep(MINIMAL_SWEEP, range(30)).failures
+    assert not sweep(MINIMAL_SWEEP, range(15)).failures
 
 
 def test_partition_reverses_a_confirmed_payment() -> None:

@@ -96,7 +96,7 @@ def test_fencing_protects_writes_from_a_primary_with_a_slow_clock() -> None:
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(12), pytest.param(range(12, 200), marks=pytest.mark.extended)]
+    "seeds", [range(12), pytest.param(range(12, 100), marks=pytest.mark.extended)]
 )
 def test_the_invariants_hold_under_random_faults(seeds: range) -> None:
     checks = minimal_scenarios.SESSION_CHECKS

@@ -11,8 +11,7 @@ from lessons.dataflow import machine_learning as full
 from lessons.dataflow.machine_learning.study import minimal_scenarios as lines
 from lessons.dataflow.machine_learning.study.checks.naive import ForgetsDataPosition
 from lessons.dataflow.machine_learning.study.checks.scenarios import training
-from lessons.dataflow.machine_learning.study.minimal_scenarios import MINI_BATCHES
-from lessons.minimal.machine_learning import Plan, PushWorker, RingWorker, ShardedWorker
+from lessons.minimal.machine_learning import Plan, PushWorker, RingWorker
 from lessons.sim import Constant, Link, Simulation, script
 
 
@@ -83,15 +82,5 @@ def test_the_full_ring_needs_its_position_in_the_data() -> None:
     assert outcome(naive, "0.7 crash w2", 2.2) == "EachRowOncePerEpoch"
 
 
-@pytest.mark.parametrize("workers", [1, 2, 3])
-def test_sharded_workers_together_hold_one_machines_weights(workers: int) -> None:
-    shares = {f"w{rank}": rank + 1 for rank in range(workers)}
-    sim = Simulation(1, network=Link(loss=0.2, duplicate=0.2))
-    sim.add(list(shares), ShardedWorker, plan=MINI_BATCHES, shares=shares)
-    sim.run(until=60.0)
-    *others, last = shares
-    weights = [
-        each for name in (last, *others) for each in sim.node(name).state.weights
-    ]
-    *_, alone = MINI_BATCHES.run_sequentially()
-    assert weights == pytest.approx(alone.weights, rel=1e-9)
+def test_sharded_workers_together_hold_one_machines_weights() -> None:
+    assert sweep(lines.SHARDED_SWEEP, range(10)).holds

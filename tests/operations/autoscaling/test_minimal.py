@@ -9,13 +9,10 @@ import pytest
 from lessons.check import sweep
 from lessons.minimal.autoscaling import Autoscaler, Metrics, recommend
 from lessons.operations.autoscaling import (
-    FleetSignals,
-    Recommendation,
     ScalingDecider,
-    ScalingPolicy,
 )
+from lessons.operations.autoscaling.study import minimal_checks
 from lessons.operations.autoscaling.study.checks.invariants import (
-    MissingMetricsAreNotIdle,
     ReplicaCountSettles,
 )
 from lessons.operations.autoscaling.study.checks.naive import RatioOnly
@@ -46,12 +43,7 @@ def test_recommendations(metrics: Metrics, expected: int) -> None:
 
 
 def test_missing_metrics_are_not_treated_as_idle() -> None:
-    def desired(_: ScalingPolicy, count: int, signals: FleetSignals) -> Recommendation:
-        usages = [instance.usage for instance in signals.instances]
-        cpu = tuple(int(usage["cpu"]) if usage else None for usage in usages)
-        return Recommendation(recommend(Metrics(cpu), 50), "")
-
-    assert MissingMetricsAreNotIdle(desired) is None
+    assert sweep(minimal_checks.METRICS_SWEEP, range(50)).holds
 
 
 def test_a_new_autoscaler_waits_a_whole_window_before_scaling_down() -> None:

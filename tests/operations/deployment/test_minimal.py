@@ -11,8 +11,8 @@ from lessons.operations.deployment.study.checks.scenarios import (
 )
 from lessons.operations.deployment.study.minimal_scenarios import (
     ReadyAtOnce,
+    RolloutConverges,
     StopsAtOnce,
-    converges,
     fleet,
 )
 from lessons.sim import script
@@ -45,7 +45,7 @@ def test_naive_hosts_lose_requests(design):
 def test_a_rollout_stalls_if_both_bounds_are_zero():
     sim = fleet(max_surge=0, actions="1 alice deploy v2")
     sim.run(1.5)
-    assert converges(sim)
+    assert RolloutConverges(sim)
 
 
 @pytest.mark.parametrize("strategy", STRATEGIES)
@@ -59,4 +59,4 @@ def test_only_recreate_fails_requests(strategy):
 def test_waiting_for_convergence_ends_at_a_violation():
     sim = fleet(design=ReadyAtOnce, actions="1 alice deploy v2")
     sim.run(1.01)
-    assert converges(sim) == str(sim.violation)
+    assert RolloutConverges(sim) == str(sim.violation)

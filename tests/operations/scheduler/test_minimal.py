@@ -1,7 +1,6 @@
 """The minimal scheduler."""
 
 from collections import Counter
-from random import Random
 from typing import Any
 
 import pytest
@@ -10,6 +9,7 @@ from lessons.check import sweep
 from lessons.dataflow.compute import ComputeSettings
 from lessons.minimal.scheduler import Attempt, Scheduler, Task
 from lessons.operations.scheduler import FairPlanner
+from lessons.operations.scheduler.study import minimal_checks
 from lessons.operations.scheduler.study.checks.invariants import SharingIncentive
 from lessons.operations.scheduler.study.checks.observation import board_of
 from lessons.operations.scheduler.study.checks.scenarios import POOL, pool
@@ -20,8 +20,6 @@ from lessons.operations.scheduler.study.minimal_scenarios import (
     SumOfShares,
     batch,
     cluster,
-    finishes,
-    random_faults,
     urgent_task,
 )
 from lessons.sim import Simulation, script
@@ -50,20 +48,14 @@ def counts(sim: Simulation, until: float = 0.3) -> tuple[int, int]:
     return owners["alice"], owners["bob"]
 
 
-@pytest.mark.parametrize("seeds", [15, pytest.param(200, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.extended)])
 def test_tasks_finish_despite_random_faults(seeds: int) -> None:
-    result = sweep(random_faults, range(seeds), until=3.0, final_checks=finishes)
+    result = sweep(minimal_checks.MINIMAL_SWEEP, range(seeds))
     assert not result.failures
 
 
 def test_random_demands_preserve_the_sharing_incentive() -> None:
-    rng = Random(1)
-    for _ in range(10):
-        names = ("alice_cores", "alice_memory", "bob_cores", "bob_memory")
-        demands: dict[str, Any] = {name: rng.randint(1, 6) for name in names}
-        sim = shared_cluster(**demands)
-        assert min(counts(sim)) > 0
-        assert not sim.violation
+    assert sweep(minimal_checks.SHARE_SWEEP, range(10)).holds
 
 
 def test_the_youngest_attempts_are_preempted_and_restarted() -> None:

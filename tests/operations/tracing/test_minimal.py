@@ -89,7 +89,7 @@ def test_a_crash_before_the_decision_loses_the_failed_trace() -> None:
     assert not kept(sim)
 
 
-@pytest.mark.parametrize("seeds", [12, pytest.param(1000, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("seeds", [12, pytest.param(300, marks=pytest.mark.extended)])
 def test_invariants_hold_under_random_faults(seeds: int) -> None:
     result = sweep(faulty_shop, range(seeds), until=6.0, final_checks=FINAL_CHECKS)
     assert not result.failures

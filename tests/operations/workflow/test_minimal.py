@@ -44,7 +44,7 @@ def test_replay_restores_variables_and_detects_a_different_command() -> None:
 
 def test_a_timer_keeps_its_deadline_across_a_restart() -> None:
     sim = minimal_scenarios.shop(faults="0.9 crash service; 1.2 restart service")
-    assert minimal_scenarios.order_completes(sim) is None
+    assert minimal_scenarios.OrderCompletes(sim) is None
     assert minimal_scenarios.CompletedOrderIsPaid(sim) is None
     timer, fired = minimal_scenarios.order_history(sim)[3:5]
     assert 1 <= fired.time - timer.time < 1.2
@@ -59,7 +59,7 @@ def test_a_crash_can_leave_a_charge_that_is_not_recorded() -> None:
 
 def test_only_the_idempotency_key_prevents_a_second_charge() -> None:
     sim = continued(minimal_scenarios.ShopWorker)
-    assert minimal_scenarios.order_completes(sim) is None
+    assert minimal_scenarios.OrderCompletes(sim) is None
     assert minimal_scenarios.CompletedOrderIsPaid(sim) is None
     assert "ChargedOnce" in str(continued(minimal_scenarios.IgnoresKeys).violation)
 
@@ -73,14 +73,14 @@ def test_incompatible_code_blocks_the_order_until_it_is_replaced() -> None:
     assert commands(sim) == ["reserve", "timer", "charge"]
     assert vars(sim.node("w1"))["blocked"]
     sim.apply(script("3.4 alice deploy reserve,9,charge,mail,ship"))
-    assert minimal_scenarios.order_completes(sim) is None
+    assert minimal_scenarios.OrderCompletes(sim) is None
     assert minimal_scenarios.CompletedOrderIsPaid(sim) is None
     assert commands(sim)[3:] == ["mail", "ship", "complete"]
 
 
 def test_invalid_code_is_not_deployed() -> None:
     sim = continued(minimal_scenarios.ShopWorker, "1.8 alice deploy reserve,fly")
-    assert minimal_scenarios.order_completes(sim) is None
+    assert minimal_scenarios.OrderCompletes(sim) is None
     assert minimal_scenarios.CompletedOrderIsPaid(sim) is None
 
 

@@ -8,9 +8,9 @@ from lessons.check import sweep
 from lessons.minimal.data_sync import Changes, GetChanges, Replica
 from lessons.replication.data_sync.study.checks import naive
 from lessons.replication.data_sync.study.checks.scenarios import SWEEPS
+from lessons.replication.data_sync.study.minimal_checks import busy_devices
 from lessons.replication.data_sync.study.minimal_scenarios import (
     DEVICES,
-    busy_devices,
     devices,
 )
 from lessons.sim import Simulation, script

@@ -93,7 +93,7 @@ def test_a_round_with_two_silent_shards_raises_only_one_timeout() -> None:
 
 
 def test_ranks_are_correct_unless_workers_report_early() -> None:
-    run = partial(sweep, until=2.0, final_checks=minimal_scenarios.RANK_CHECKS)
+    run = partial(sweep, final_checks=minimal_scenarios.RANK_CHECKS)
     assert not run(minimal_scenarios.random_ranking, range(10)).failures
     naive = partial(
         minimal_scenarios.random_ranking, worker=minimal_scenarios.ReportsEarly
@@ -102,7 +102,7 @@ def test_ranks_are_correct_unless_workers_report_early() -> None:
 
 
 def test_the_master_stops_after_the_last_iteration() -> None:
-    sim = minimal_scenarios.random_ranking(1)
+    sim = minimal_scenarios.pregel(FRIENDS, MODULO, minimal.PageRank(12, 4))
     sim.run(until=2.0)
     master = sim.node("master")
     assert isinstance(master, minimal.Master)

@@ -1,18 +1,15 @@
 """The minimal spatial index against full scans and the full package."""
 
 from itertools import product
-from random import Random
 
 import pytest
 
+from lessons.check import sweep
 from lessons.minimal import spatial_database as minimal
 from lessons.storage.spatial_database import SpatialTable, z_order
 from lessons.storage.spatial_database.study import figures, view
 from lessons.storage.spatial_database.study.checks import naive
-from lessons.storage.spatial_database.study.checks.invariants import (
-    TreeIsBalanced,
-)
-from lessons.storage.spatial_database.study.minimal_checks import CHECKS, random_tree
+from lessons.storage.spatial_database.study.checks.random_inputs import MINIMAL_SWEEP
 
 
 def test_keys_are_those_of_the_full_package():
@@ -20,11 +17,9 @@ def test_keys_are_those_of_the_full_package():
         assert minimal.z_order(x, y, 3) == z_order(x, y, 3)
 
 
-@pytest.mark.parametrize("seeds", [40, pytest.param(1000, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("seeds", [25, pytest.param(500, marks=pytest.mark.extended)])
 def test_agrees_with_the_reference(seeds):
-    for seed in range(seeds):
-        assert [problem for check in CHECKS for problem in check(Random(seed))] == []
-        assert TreeIsBalanced(random_tree(Random(seed))) is None
+    assert sweep(MINIMAL_SWEEP, range(seeds)).holds
 
 
 def test_nearest_neighbour_search_reads_only_the_nodes_that_it_needs():

@@ -7,7 +7,8 @@ def Minted(tree: BlockTree) -> str | None:
     """A chain's money never exceeds the genesis outputs plus the subsidies."""
     genesis, *mined = tree.chain(tree.tip)
     allowed = total(genesis.transactions[0]) + SUBSIDY * len(mined)
-    supply = sum(output.amount for output in tree.utxos[tree.tip].values())
+    # A negative output offsets nothing, because its owner need never spend it.
+    supply = sum(max(0, output.amount) for output in tree.utxos[tree.tip].values())
     return (
         f"there are {supply} coins instead of {allowed}" if supply > allowed else None
     )

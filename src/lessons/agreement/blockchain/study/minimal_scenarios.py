@@ -1,15 +1,10 @@
-"""Scenarios and invariants for the minimal miner."""
+"""Scenarios for the minimal miner."""
 
 from __future__ import annotations
 
-from collections.abc import Iterator
 from contextlib import suppress
 from itertools import count
-from typing import cast
 
-from lessons.agreement.blockchain.study.minimal_invariants import INVARIANTS
-from lessons.check import Sweep, invariant
-from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.blockchain import (
     SUBSIDY,
     Block,
@@ -21,11 +16,10 @@ from lessons.minimal.blockchain import (
     digest,
     has_proof_of_work,
 )
-from lessons.sim import Link, Nemesis, Simulation, Uniform
+from lessons.sim import Link, Simulation, Uniform
 
 FUNDING = Transaction((), (Output("alice", 100),))
 GENESIS = Block("", (FUNDING,), 0)
-PATIENCE = 300.0  # Virtual seconds, in which about 30 blocks should be found.
 
 
 def pay(to: str) -> Transaction:
@@ -71,64 +65,3 @@ def network(seed: int) -> Simulation:
     sim.at(1.0).ask("n1", "spend", ["bob"])
     sim.at(1.0).ask("n2", "spend", ["carol"])
     return sim
-
-
-def faulty_network(seed: int) -> Simulation:
-    """Add 40 s of crashes, partitions and message loss to `network`."""
-    sim = network(seed)
-    faults = Nemesis(("crash", "partition", "storm"), every=10.0, duration=20.0)
-    sim.inject_random_faults(faults, until=40.0)
-    return sim
-
-
-@invariant("Every miner's tree satisfies Minted, SpentOnce and MostWork.")
-def TreesAreValid(sim: Simulation) -> Iterator[str]:
-    """Check the tree of each miner that is up."""
-    for name in ("n1", "n2", "n3"):
-        if sim.state[name].up:
-            for check in INVARIANTS:
-                if problem := check(cast(Miner, sim.node(name)).tree):
-                    yield f"at {name}, {problem} ({check.__name__})"
-
-
-def final_check(sim: Simulation) -> str | None:
-    """The miners come to have the same chain, except possibly for its last block."""
-    trees = [cast(Miner, sim.node(name)).tree for name in ("n1", "n2", "n3")]
-    for _ in range(10):
-        chains = [tree.chain(tree.tip) for tree in trees]
-        if all(a[:-1] == b[: len(a) - 1] for a in chains for b in chains):
-            return None
-        sim.run(sim.now + 10)
-    return "a fork is still open"
-
-
-def ConfirmsNewPayment(sim: Simulation) -> str | None:
-    """A payment with no rival, given to one miner, enters every chain."""
-    miners = [cast(Miner, sim.node(name)) for name in ("n1", "n2", "n3")]
-    receiver = sim.world.rng_for("payment").choice(miners)
-
-    def chain(miner: Miner) -> list[Block]:
-        return miner.tree.chain(miner.tree.tip)
-
-    # The payment spends the reward of block 1, so a fork must not remove that block.
-    if not eventually(sim, lambda: len(chain(receiver)) > 6, PATIENCE, every=5.0):
-        return "the chain is still too short for the payment to be made"
-    coinbase = chain(receiver)[1].transactions[0]
-    payment = Transaction(tuple(created(coinbase)), (Output("carol", SUBSIDY - 1),))
-    receiver.after(0.0, receiver.on_transaction, "alice", payment)
-
-    def has_payment(miner: Miner) -> bool:
-        return any(payment in block.transactions for block in chain(miner))
-
-    if eventually(sim, lambda: all(map(has_payment, miners)), PATIENCE, every=5.0):
-        return None
-    return f"a payment that {receiver.name} received is not confirmed"
-
-
-MINIMAL_SWEEP = Sweep(
-    faulty_network,
-    80.0,
-    (TreesAreValid, final_check, ConfirmsNewPayment),
-    name="minimal",
-    aimed=True,
-)

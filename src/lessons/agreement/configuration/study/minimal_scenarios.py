@@ -3,7 +3,6 @@
 from __future__ import annotations
 
 from contextlib import suppress
-from random import Random
 
 from lessons.agreement.configuration.study.checks.invariants import (
     BoundedBlastRadius,
@@ -24,7 +23,7 @@ from lessons.minimal.configuration import (
     included,
 )
 from lessons.node import Client, TimedOut
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform
+from lessons.sim import Constant, Link, Simulation
 
 SERVER = "config"
 
@@ -204,17 +203,6 @@ def silent_canary(server: type[ConfigServer] = ConfigServer) -> Simulation:
     sim = fleet(server=server, proxies=4)
     sim.at(0.1).ask("alice", "set", [240])
     sim.at(0.5).cut(included(proxy_names(4), 2, 0)[0], SERVER)
-    return sim
-
-
-def random_faults(seed: int) -> Simulation:
-    """Three proxies and three random changes, with message loss and random faults."""
-    network = Link(Uniform(0.001, 0.03), loss=0.05, duplicate=0.05)
-    sim = fleet(seed, proxies=3, network=network)
-    rng = Random(seed)
-    for time in (0.1, 1.5, 3.0):
-        sim.at(time).ask("alice", "set", [rng.choice((130, 150, 240))])
-    sim.inject_random_faults(Nemesis(every=0.6, duration=0.3), until=3.5)
     return sim
 
 

@@ -6,18 +6,29 @@ invariants check both.
 
 from __future__ import annotations
 
-from collections.abc import Awaitable, Callable, Iterable
+from collections.abc import Awaitable, Callable, Iterable, Iterator
 from contextlib import suppress
+from itertools import pairwise
 from random import Random
 from typing import Any, ClassVar
 
 from lessons.agreement.coordination.study.checks import invariants
 from lessons.agreement.coordination.study.checks.invariants import TreeState
-from lessons.check import Succeeds, Sweep, with_mixin
+from lessons.check import Succeeds, Sweep, invariant, log_uniform, with_mixin
 from lessons.minimal import coordination as minimal
 from lessons.minimal.coordination import Session, SessionLost
 from lessons.node import Client
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Network, Simulation, script
+from lessons.sim import (
+    Constant,
+    Link,
+    LogNormal,
+    Nemesis,
+    Network,
+    Simulation,
+    State,
+    script,
+)
+from lessons.sim.world import World
 
 INVARIANTS = (
     invariants.TotalOrder,
@@ -251,10 +262,11 @@ def with_faults(seed: int, design: type[Session] = Session) -> Simulation:
     network = Link(LogNormal(0.005, 0.8), loss=0.01)
     sim = Simulation(seed, network=network, invariants=INVARIANTS)
     add_servers(sim)
+    rng = Random(seed)
     sim.add(USERS, RandomUser, design=design)
     kinds = ("crash", "pause", "partition", "one_way")
-    sim.inject_random_faults(Nemesis(kinds, every=0.3, duration=0.3), 1.0)
-    rng = Random(seed)
+    faults = Nemesis(kinds, every=0.3, duration=log_uniform(rng, 0.03, 1.0))
+    sim.inject_random_faults(faults, 1.0)
     begin = rng.random()
     sim.at(begin).isolate(rng.choice(USERS))
     sim.at(begin + 1.5 * rng.random()).heal()
@@ -275,7 +287,7 @@ def AllClientsFinish(sim: Simulation) -> str | None:
 
 
 class Candidate(User):
-    """Campaigns again and again, and leads for up to two session timeouts."""
+    """Campaigns again and again, and leads for up to three session timeouts."""
 
     async def session(self) -> None:
         """Use a new session for each campaign."""
@@ -283,23 +295,62 @@ class Candidate(User):
             with suppress(SessionLost):
                 await self.open_session()
                 await self.ask_lead()
-                self.begin("lead").ok()
-                await self.sleep(2 * minimal.SESSION_TIMEOUT * self.rng.random())
+                self.begin("lead").ok(self.epoch)
+                await self.sleep(3 * minimal.SESSION_TIMEOUT * self.rng.random())
                 await self.current.close()
 
 
+@invariant("A client regards its session as alive only if it has not expired.")
+class AliveSessionsExist:
+    """``OneLeader`` rests on this, but fails only if a successor is quick enough."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+
+    def __call__(self, state: State) -> str | None:
+        processes = (machine.process for machine in self.world.machines.values())
+        nodes: dict[str, Any] = {
+            each.node.name: each.node for each in processes if each
+        }
+        if leader := nodes.get("n1"):
+            for user in state.watching("session_id"):
+                is_closed = (
+                    user.session_id and user.session_id not in leader.tree.sessions
+                )
+                if is_closed and nodes[user.name].current.alive:
+                    return f"{user.name.title()} still relies on a closed session"
+        return None
+
+
 def campaigns(seed: int, design: Design = minimal.acquire_leadership) -> Simulation:
-    """Three candidates compete while they crash or are cut off at random."""
-    sim = Simulation(seed, network=Link(LogNormal(0.005, 0.8)), invariants=INVARIANTS)
-    add_servers(sim)
-    sim.add(USERS, Candidate, design=design)
+    """Candidates, some with slow clocks, compete while nodes crash or are cut off."""
     rng = Random(seed)
-    sim.at(2 * rng.random()).restart(rng.choice(USERS))
+    network = Link(LogNormal(log_uniform(rng, 0.002, 0.06), 0.8))
+    sim = Simulation(
+        seed, network=network, invariants=(*INVARIANTS, AliveSessionsExist)
+    )
+    add_servers(sim)
+    names = ("alice", "bob", "carol", "dave")[: rng.randint(2, 4)]
+    sim.add(names, Candidate, design=design)
+    for name in names:
+        sim.at(0).drift_clock(name, rng.choice((0.91, 1.0)))
+    for _ in range(rng.randint(0, 2)):
+        sim.at(3 * rng.random()).restart(rng.choice(("n1", rng.choice(names))))
     begin = 2 * rng.random()
-    sim.at(begin).isolate(rng.choice(USERS))
-    sim.at(begin + 2 * rng.random()).heal()
+    sim.at(begin).partition(rng.sample(names, len(names) // 2))
+    sim.at(begin + log_uniform(rng, 0.5, 3.0)).heal()
     return sim
 
 
-ELECTION_SWEEP = Sweep(campaigns, until=4.0, work=Succeeds("lead"))
-MINIMAL_SWEEP = Sweep(with_faults, until=1.0, final_checks=AllClientsFinish, aimed=True)
+@invariant("Each elected client has a higher epoch than the one before.")
+def EpochsIncrease(sim: Simulation) -> Iterator[str]:
+    """Otherwise the epoch would be of no use as a fencing token."""
+    for earlier, later in pairwise(sim.trace.history()):
+        if later.value <= earlier.value:
+            yield f"epoch {later.value} follows epoch {earlier.value}"
+
+
+ELECTION_SWEEP = Sweep(campaigns, 4.0, EpochsIncrease, work=Succeeds("lead"))
+MINIMAL_SWEEP = Sweep(
+    with_faults, until=1.0, final_checks=AllClientsFinish, aimed=True, asynchronous=True
+)

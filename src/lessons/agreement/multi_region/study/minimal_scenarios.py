@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterable
+from collections import defaultdict
+from collections.abc import Iterable, Iterator
 from math import ceil
+from random import Random
 from typing import Any
 
 from lessons.agreement.multi_region.study.checks.invariants import (
@@ -11,8 +13,8 @@ from lessons.agreement.multi_region.study.checks.invariants import (
     OnePrimary,
     ReadYourWrites,
 )
-from lessons.agreement.multi_region.study.datacenters import globe, round_trip
-from lessons.check import invariant, with_mixin
+from lessons.agreement.multi_region.study.datacenters import PLACES, globe, round_trip
+from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal.multi_region import (
     START,
     Entry,
@@ -21,14 +23,15 @@ from lessons.minimal.multi_region import (
     Log,
     Region,
     Session,
-    last,
 )
 from lessons.node import TimedOut
-from lessons.sim import Link, Nemesis, Simulation, State, Uniform, script
+from lessons.sim import DiskModel, Link, Nemesis, Simulation, State, Uniform, script
+from lessons.trace import Changed
 
 REGIONS = ("east", "west", "europe")
+FIVE_REGIONS = tuple(PLACES)[:5]
+FAULTS_END = 12.0  # Seconds.
 HOMES = {"alice": "east", "bob": "west", "carol": "europe"}
-SESSION_CHECKS = (ReadYourWrites, MonotonicReads)
 
 
 class WatchedRegion(Region):
@@ -97,27 +100,40 @@ class WatchedSession(Session):
 
 
 class BusySession(WatchedSession):
-    """Reads and writes two keys at random."""
+    """Reads and writes at random, and sometimes travels to another region."""
+
+    def __init__(self, regions: tuple[str, ...], until: float) -> None:
+        super().__init__(regions)
+        self.until = until
 
     async def session(self) -> None:
-        """Perform twelve operations."""
-        for number in range(12):
-            await self.sleep(self.rng.uniform(0.1, 1.2))
-            key = self.rng.choice("xy")
+        """Draw a pace, some keys and a share of reads, and work until ``until``."""
+        pause = log_uniform(self.rng, 0.2, 1.5)
+        keys = "xyz"[: self.rng.randint(1, 3)]
+        reads = self.rng.choice((0.2, 0.5, 0.9))
+        while self.now < self.until:
+            await self.sleep(self.rng.uniform(0, pause))
             if self.rng.random() < 0.5:
+                self.regions = tuple(self.rng.sample(self.regions, len(self.regions)))
+            key = self.rng.choice(keys)
+            if self.rng.random() < reads:
                 await self.perform("read", key)
             else:
-                await self.perform("write", key, f"{self.name} {number}")
+                self.writes += 1
+                await self.perform("write", key, f"{self.name[0]}{self.writes}")
 
 
 def lost_writes(acknowledged: Iterable[Entry], logs: Iterable[Log]) -> list[Entry]:
     """Return the acknowledged writes that a log of a later epoch lacks."""
-    logs = list(logs)
-    return [
+    # This runs after every event, and comparing identities is much faster.
+    later = [(log[-1].epoch, set(map(id, log)), log) for log in logs if log]
+    lost = (
         entry
         for entry in acknowledged
-        if any(last(log)[0] > entry.epoch and entry not in log for log in logs)
-    ]
+        for epoch, identities, log in later
+        if epoch > entry.epoch and id(entry) not in identities and entry not in log
+    )
+    return list(dict.fromkeys(lost))
 
 
 @invariant("Every acknowledged write is in the log of every later primary.")
@@ -186,20 +202,100 @@ def stale_successor(design: Any = Region) -> Simulation:
     return sim
 
 
+def five_regions(design: type[Region] = Region) -> Simulation:
+    """Build five regions whose writes wait for one replica, with Alice and Carol."""
+    homes = {name: name for name in FIVE_REGIONS}
+    homes |= {"leases": "europe", "alice": "east", "carol": "europe"}
+    sim = Simulation(1, network=globe(homes), invariants=promised(1))
+    watched = with_mixin(design, WatchedRegion)
+    sim.add(FIVE_REGIONS, watched, regions=FIVE_REGIONS, sync_replicas=1, lease=4)
+    sim.add("leases", WatchedLeases, lease=4)
+    sim.add(["alice", "carol"], WatchedSession, regions=FIVE_REGIONS)
+    return sim
+
+
+def random_cluster(
+    seed: int, design: type[Region], size: int, waits_for: int, lease: float
+) -> tuple[Simulation, tuple[str, ...]]:
+    """Build regions whose clocks drift within the bound, and name the servers."""
+    rng = Random(f"cluster {seed}")
+    regions = tuple(PLACES)[:size]
+    network = Link(Uniform(0.02, 0.09), loss=0.02, duplicate=0.02)
+    disk = DiskModel(keep=rng.choice((0.0, 0.5)))
+    sim = Simulation(seed, network=network, disk=disk, invariants=promised(waits_for))
+    watched = with_mixin(design, WatchedRegion)
+    sim.add(regions, watched, regions=regions, sync_replicas=waits_for, lease=lease)
+    sim.add("leases", LeaseServer, lease=lease)
+    sim.add(["alice", "bob"], BusySession, regions=regions, until=FAULTS_END)
+    for name in regions:
+        sim.at(0).drift_clock(name, rng.choice((0.901, 0.901, 1.09)))
+    return sim, (*regions, "leases")
+
+
 def busy_regions(seed: int, design: type[Region] = Region) -> Simulation:
     """Two busy clients, with message loss, clock drift and random faults."""
-    sync_replicas = (1, 0, 1, 2)[seed % 4]
-    network = Link(Uniform(0.02, 0.09), loss=0.03, duplicate=0.02)
-    sim = Simulation(seed, network=network, invariants=promised(sync_replicas))
-    watched = with_mixin(design, WatchedRegion)
-    sim.add(REGIONS, watched, regions=REGIONS, sync_replicas=sync_replicas, lease=1.5)
-    sim.add("leases", LeaseServer, lease=1.5)
-    for name in ("alice", "bob"):
-        sim.add(name, BusySession, regions=nearest_first(name))
-    rng = sim.world.rng_for("faults")
-    servers = (*REGIONS, "leases")
-    for name in servers:
-        sim.at(0).drift_clock(name, rng.uniform(0.96, 1.04))
-    faults = Nemesis(("crash", "pause", "partition", "one_way"), every=1, duration=2)
+    rng = Random(seed)
+    size = rng.randint(2, 5)
+    sim, servers = random_cluster(seed, design, size, rng.randrange(size), lease=1.5)
+    kinds = ("crash", "pause", "partition", "one_way")
+    faults = Nemesis(kinds, every=1, duration=log_uniform(rng, 0.3, 5))
     sim.apply(faults.plan(rng, servers, 1.0, 9.0))
+    return sim
+
+
+def split_repeatedly(sim: Simulation, servers: tuple[str, ...], lease: float) -> None:
+    """Break links between the servers, while the clients can reach all of them."""
+    rng = sim.world.rng_for("splits")
+    restarts = rng.choice((0.0, 0.0, 0.3, 0.8))
+    time = rng.uniform(0.3, 1.5)
+    while time < FAULTS_END:
+        order = rng.sample(servers, len(servers))
+        size = rng.randint(1, len(servers) // 2)
+        between = rng.choice((0, 0, 1))  # Servers that still reach both sides.
+        left, right = sorted(order[:size]), sorted(order[size + between :])
+        end = min(FAULTS_END, time + (1 + lease) * log_uniform(rng, 0.6, 2.0))
+        sim.at(time).bridge("alice", left, right)
+        sim.at(end).heal()
+        power_cut = rng.uniform(time, end)
+        for name in servers:
+            if rng.random() < restarts:
+                sim.at(power_cut).restart(name)
+        time = end + log_uniform(rng, 0.001, 1.0)
+
+
+def failovers(seed: int, design: type[Region] = Region) -> Simulation:
+    """Split a few regions, often asynchronous ones, for about as long as a lease."""
+    rng = Random(seed)
+    lease = rng.choice((1.5, 1.5, 3.0, 8.0))
+    size = rng.randint(3, 4)
+    sim, servers = random_cluster(seed, design, size, rng.choice((0, 0, 1)), lease)
+    split_repeatedly(sim, servers, lease)
+    return sim
+
+
+@invariant("A session starts afresh only if a failover has dropped one of its entries.")
+def SessionsAreKept(sim: Simulation) -> Iterator[str]:
+    """Without this check, a needless ``HistoryLost`` would excuse any stale read."""
+    trace = sim.trace
+    logs = [each.after["log"] for each in trace.only(Changed) if "log" in each.after]
+    seen: dict[str, list[Entry]] = defaultdict(list)
+    for each in trace.history():
+        if isinstance(each.value, Entry):
+            seen[each.client].append(each.value)
+        elif each.value == "HistoryLost" and not lost_writes(seen[each.client], logs):
+            yield f"{each.client.title()} is told of a loss, but nothing was dropped"
+
+
+SESSION_CHECKS = (ReadYourWrites, MonotonicReads, SessionsAreKept)
+
+
+def wrong_clocks(seed: int, design: type[Region] = Region) -> Simulation:
+    """Let leases expire far too early, so that only fencing protects the writes."""
+    rng = Random(seed)
+    size = rng.randint(3, 6)
+    sim, servers = random_cluster(seed, design, size, rng.choice((1, 1, 1, 2)), 4.0)
+    sim.set_invariants([AcknowledgedWritesSurvive])
+    rate = log_uniform(rng, 3.0, 20.0)
+    sim.at(0).drift_clock("leases", rate)
+    split_repeatedly(sim, servers, 4.0 / rate)
     return sim

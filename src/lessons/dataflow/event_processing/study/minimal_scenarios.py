@@ -4,12 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Callable
 from functools import partial
-from typing import Any
 
-from lessons.check import invariant, with_mixin
+from lessons.check import with_mixin
 from lessons.dataflow.event_processing.study.checks.invariants import (
-    AcceptedEventsAreDelivered,
-    EventsAreAccountedFor,
     Levels,
     NoDuplicatesAtSinks,
     QueuesAreBounded,
@@ -145,36 +142,3 @@ def lost_messages(receiver: str, transform: type[Stage]) -> Simulation:
     sim.at(0.04).cut("transform", receiver)
     sim.at(0.15).heal()
     return sim
-
-
-def lossy_pipeline(seed: int) -> Simulation:
-    """Run the pipeline on a network that loses and duplicates 20% of messages."""
-    return pipeline(seed, network=LOSSY)
-
-
-@invariant("Every event offered to the source is still waiting, or has been counted.")
-def SourceAccountsForEvents(sim: Simulation) -> str | None:
-    """Apply ``EventsAreAccountedFor`` to the source's queue."""
-    source: Any = sim.node("source")
-    return EventsAreAccountedFor(source.queue)
-
-
-def drains(sim: Simulation) -> list[str]:
-    """The accepted events arrive in order, and are all acknowledged."""
-    source: Any = sim.node("source")
-    transform: Any = sim.node("transform")
-
-    def unacknowledged() -> bool:
-        return bool(source.output.unacked or transform.output.unacked)
-
-    while sim.violation is None and sim.now < 30.0:
-        if not AcceptedEventsAreDelivered(sim) and not unacknowledged():
-            break
-        sim.run(sim.now + 0.5)
-    stored = sim.state["archive"].has
-    problems = [
-        AcceptedEventsAreDelivered(sim),
-        "items are still unacknowledged" if unacknowledged() else None,
-        f"their order is {stored}" if list(stored) != sorted(stored) else None,
-    ]
-    return [problem for problem in problems if problem]

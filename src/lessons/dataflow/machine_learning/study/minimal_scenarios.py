@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
-from collections.abc import Sequence
+from collections.abc import Iterator, Sequence
 from functools import cache
-from typing import TYPE_CHECKING, Any
+from math import dist
+from random import Random
+from typing import TYPE_CHECKING, Any, cast
 
-from lessons.check import Sweep, invariant, variant
+from lessons.check import Sweep, input_sweep, invariant, log_uniform, variant
 from lessons.dataflow.machine_learning.study.checks import invariants as rules
 from lessons.minimal.machine_learning import (
     Chunk,
@@ -14,6 +16,7 @@ from lessons.minimal.machine_learning import (
     Plan,
     PushWorker,
     RingWorker,
+    ShardedWorker,
     Trainer,
     Vector,
 )
@@ -153,22 +156,63 @@ def unequal_shards(design: type[Trainer] = AveragingPushWorker) -> Simulation:
     return sim
 
 
-def trial(seed: int) -> Simulation:
-    """Build a run with message loss, pauses and partitions. Odd seeds use a ring."""
-    design = RingWorker if seed % 2 else PushWorker
+def trial(seed: int, sharded: bool = False) -> Simulation:
+    """Draw the workers, their shares and the plan, with loss, pauses and partitions."""
+    rng = Random(seed)
+    data = tuple(rng.sample(MANY + FEW, rng.randint(1, 14)))
+    plan = Plan(data, rng.randint(2, 7), rng.randint(1, 9), 0.3, rng.randrange(100))
+    shares = [rng.randint(1, 4) for _ in range(rng.randint(1, 5))]
     link = Link(LogNormal(0.005, 1.0), loss=0.05, duplicate=0.05)
-    sim = fit(design, (1, 1 + seed % 3, 2), SHORT, seed=seed, link=link)
-    nemesis = Nemesis(("pause", "partition"), every=0.2, duration=0.3)
-    sim.apply(nemesis.plan(sim.world.rng_for("trial"), list(sim.state), 0.05, 1.0))
+    if sharded:
+        sim = Simulation(seed, network=link)
+        named = {f"w{number}": share for number, share in enumerate(shares, 1)}
+        sim.add(list(named), observed(ShardedWorker), plan=plan, shares=named)
+    else:
+        design = rng.choice((RingWorker, PushWorker))
+        sim = fit(design, shares, plan, seed=seed, link=link)
+    kinds = ("pause", "partition")
+    outage = log_uniform(rng, 0.05, 8.0)
+    sim.inject_random_faults(Nemesis(kinds, 0.2 + outage / 10, outage), 1.0 + outage)
     return sim
 
 
 def AllStepsTaken(sim: Simulation) -> str | None:
     """Every node with weights takes the last step."""
+    steps = cast(Trainer, sim.node("w1")).plan.steps
     for node in sim.state.watching("step"):
-        if node.step < SHORT.steps:
+        if node.step != steps:
             return f"{node.name} has stopped after step {node.step}"
     return None
 
 
-SWEEP = Sweep(trial, 30.0, AllStepsTaken, name="minimal", aimed=True)
+@invariant("After each step, the workers' chunks form the weights of one machine.")
+def MatchesSingleMachine(sim: Simulation) -> Iterator[str]:
+    """Join the chunks of sharded workers, of which the last has the first chunk."""
+    *others, last = (cast(Trainer, sim.node(name)) for name in sim.kinds)
+    step = last.state.step
+    if step and all(each.state.step == step for each in others):
+        joined = [weight for each in (last, *others) for weight in each.state.weights]
+        alone = list(list(last.plan.run_sequentially())[step].weights)
+        if len(joined) != len(alone) or not dist(joined, alone) < 1e-8:
+            yield f"the chunks form {joined}, but a single machine has {alone}"
+
+
+def TrainingFindsTheLine(rng: Random) -> Iterator[str]:
+    """One machine, the reference for the others, approaches the line of its data."""
+    line = intercept, slope = rng.randint(2, 5), rng.choice((-3, -2, 2, 3))
+    data = tuple((x, intercept + slope * x) for x, _ in MANY)
+    *_, last = Plan(data, 150, rng.randint(5, 30), 0.3).run_sequentially()
+    if not dist(last.weights, line) < 1.0:
+        yield f"the weights for the line {line} end at {last.weights}"
+
+
+SWEEP = Sweep(trial, 60.0, AllStepsTaken, name="minimal", aimed=True, asynchronous=True)
+SHARDED_SWEEP = Sweep(
+    trial,
+    60.0,
+    (AllStepsTaken, MatchesSingleMachine),
+    {"sharded": True},
+    aimed=True,
+    asynchronous=True,
+)
+LINE_SWEEP = input_sweep(TrainingFindsTheLine)

@@ -2,11 +2,13 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Sequence
 from random import Random
 from typing import Any
 
-from lessons.check import variant
+from lessons.check import invariant, log_uniform, variant
+from lessons.dataflow.stream_processing.study.checks import invariants
 from lessons.dataflow.stream_processing.study.checks.invariants import (
     CORE_INVARIANTS,
     ResultsMatchBatchJob,
@@ -23,7 +25,17 @@ from lessons.minimal.stream_processing import (
     Task,
     WindowCounter,
 )
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    Nemesis,
+    Network,
+    Simulation,
+    State,
+    Uniform,
+    script,
+)
 
 Log = Sequence[tuple[float, Record]]
 PAGES = ("home", "cart")
@@ -159,17 +171,50 @@ def scripted(faults: str, design: type[Task] = WindowCounter) -> Simulation:
     return sim
 
 
+@invariant("Each result is published once, and is never withdrawn.")
+class NoDuplicateOutput(invariants.NoDuplicateOutput):
+    """Also remembers what readers have seen, because a crash may roll the disk back."""
+
+    seen: tuple[Item, ...] = ()
+
+    def __call__(self, state: State) -> str | None:
+        for sink in state.watching("published"):
+            if sink.published is not self.seen:
+                for item in Counter(self.seen) - Counter(sink.published):
+                    return f"{item} was published, and has been withdrawn"
+                self.seen = sink.published
+        return super().__call__(state)
+
+
+def random_log(rng: Random) -> Log:
+    """Draw up to three seconds of clicks, some late and many at a window's edge."""
+    max_delay = rng.choice((0, 300, 700, 2000))
+    grain = rng.choice((1, 100, 500))
+    pace = rng.choice((1.0, 1.0, 0.3))  # One partition may be far ahead of the other.
+    log = []
+    for now in sorted(rng.sample(range(3000), rng.randint(6, 24))):
+        time = max(0, now - rng.choice((0, rng.randint(0, max_delay))))
+        page = rng.choice((*PAGES, "help"))
+        log.append((pace * now / 1000, Record(page, time - time % grain)))
+    return log
+
+
 def faulty(seed: int | str, design: type[Task] = WindowCounter) -> Simulation:
-    """Three seconds of clicks, some late, with random crashes and pauses."""
-    network = Link(Uniform(0.001, 0.06), reorder=0)
-    sim = clicks(
-        seed,
-        design=design,
-        max_delay=700,
-        checkpoint_interval=0.3,
-        seconds=3,
-        network=network,
+    """Draw the clicks, the job's settings, and crashes and pauses of any length."""
+    rng = Random(seed)
+    slow = (rng.choice(SOURCES), rng.choice((SINK, rng.choice(COUNTERS))))
+    network = Network(
+        Link(Uniform(0.001, 0.04), reorder=0),
+        {slow: Link(Uniform(0.02, 0.16), reorder=0)},
     )
-    nemesis = Nemesis(("crash", "pause"), every=0.9, duration=0.15)
-    sim.inject_random_faults(nemesis, until=3.0)
+    sim = Simulation(seed, network=network, disk=DiskModel(keep=rng.choice((0.0, 0.5))))
+    logs = [random_log(rng) for _ in SOURCES]
+    job(sim, logs, design, rng.choice((0, 200, 500)), rng.uniform(0.25, 0.45))
+    others = [it for it in CORE_INVARIANTS if it is not invariants.NoDuplicateOutput]
+    sim.set_invariants([NoDuplicateOutput, *others])
+    every = log_uniform(rng, 0.4, 1.5)
+    nemesis = Nemesis(("crash", "pause"), every, log_uniform(rng, 0.01, 1.0))
+    sim.inject_random_faults(nemesis, until=3.5)
+    if rng.random() < 0.5:  # The only task with a disk.
+        sim.at(rng.uniform(0.1, 3.5)).restart(SINK)
     return sim

@@ -5,7 +5,7 @@ from __future__ import annotations
 from dataclasses import replace
 from typing import Any
 
-from lessons.check import invariant, with_mixin
+from lessons.check import with_mixin
 from lessons.minimal.delayed_tasks import (
     Ack,
     Claim,
@@ -25,7 +25,7 @@ from lessons.operations.delayed_tasks.study.checks.invariants import (
 )
 from lessons.operations.delayed_tasks.study.checks.observation import WatchedServer
 from lessons.operations.delayed_tasks.study.checks.workload import SHOP, STORE
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, Simulation, script
 
 MAIL_SERVICE = "mail"
 WORKERS = ("w1", "w2")
@@ -104,9 +104,14 @@ class InvoiceWorker(Worker):
     job = ""
 
     def __init__(
-        self, duration: float, failure_rate: float, extends: bool, stable_key: bool
+        self,
+        duration: float,
+        failure_rate: float,
+        extends: bool,
+        stable_key: bool,
+        **settings: float,
     ) -> None:
-        super().__init__(STORE, MAIL_SERVICE)
+        super().__init__(STORE, MAIL_SERVICE, **settings)
         self.duration = duration
         self.failure_rate = failure_rate
         self.extends = extends
@@ -199,45 +204,3 @@ def worker_crash(design: Any) -> Simulation:
 def stale_report(design: Any) -> Simulation:
     """Build a run in which worker 1 stalls beyond its lease and then fails."""
     return faulty_worker(design, STALL, CompletedTasksStayCompleted)
-
-
-def chaos(seed: int) -> Simulation:
-    """Build a run with four invoices, and with faults in the first four seconds."""
-    network = Link(LogNormal(0.003, 0.5), loss=0.05, duplicate=0.05)
-    sim = Simulation(seed, network=network, invariants=INVARIANTS)
-    rng = sim.world.rng_for("chaos")
-    sim.add(STORE, WatchedServer, max_attempts=100, cap=1)
-    sim.add(SHOP, Shop)
-    settings = {"failure_rate": 0.2, "extends": True, "stable_key": True}
-    sim.add(WORKERS, InvoiceWorker, duration=1.1, **settings)
-    sim.add(MAIL_SERVICE, Inbox)
-    for number in range(4):
-        sim.at(rng.random()).ask(SHOP, "schedule", [f"i{number}", rng.random()])
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.5, duration=0.8)
-    sim.apply(nemesis.plan(rng, (STORE, *WORKERS, MAIL_SERVICE), 0.0, 4.0))
-    return sim
-
-
-def long_stalls(seed: int) -> Simulation:
-    """Build a run in which unreliable workers stall for longer than a lease."""
-    sim = shop(seed, failure_rate=0.4, idempotency_keys=True)
-    rng = sim.world.rng_for("stalls")
-    for number in range(4):
-        sim.at(rng.uniform(0, 4)).ask(SHOP, "schedule", [f"i{number}", rng.random()])
-    nemesis = Nemesis(("pause",), every=3.0, duration=8.0)
-    sim.apply(nemesis.plan(rng, WORKERS, 0.0, 15.0))
-    return sim
-
-
-@invariant("With idempotency keys, no invoice is delivered twice.")
-def NoExtraInvoices(sim: Simulation) -> str | None:
-    """Look for a second copy in the inbox."""
-    got = sorted(sim.state[MAIL_SERVICE].got)
-    return f"the inbox has {got}" if len(set(got)) < len(got) else None
-
-
-def delivered_once(sim: Simulation) -> str | None:
-    """The inbox gets one copy of each accepted invoice."""
-    got = sorted(sim.state[MAIL_SERVICE].got)
-    accepted = sorted(sim.state[SHOP].accepted)
-    return None if got == accepted else f"it has {got} out of {accepted}"

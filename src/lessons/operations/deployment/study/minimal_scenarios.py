@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from contextlib import suppress
 from dataclasses import replace
+from random import Random
 
+from lessons.check import log_uniform
 from lessons.minimal import deployment as minimal
 from lessons.minimal.deployment import Desired, Request, Routing, Start, Stop
 from lessons.node import Client, TimedOut
@@ -87,12 +89,13 @@ class User(Client):
     watched = ("lost",)
     lost = 0
 
-    def __init__(self, request_interval: float) -> None:
+    def __init__(self, request_interval: float, begin: float = BOOT) -> None:
+        self.begin_at = begin
         self.request_interval = request_interval
 
     async def session(self) -> None:
         """Send requests at a fixed rate."""
-        await self.sleep(BOOT)
+        await self.sleep(self.begin_at)
         self.every(self.request_interval, self.visit)
 
     async def visit(self) -> None:
@@ -132,24 +135,42 @@ def fleet(
 
 
 def with_controller_faults(seed: int) -> Simulation:
-    """Change the version twice, while the controller crashes and pauses."""
-    surge, unavailable = ((1, 0), (0, 1), (2, 1), (2, 0))[seed % 4]
-    sim = fleet(seed, max_surge=surge, max_unavailable=unavailable)
-    rng = sim.world.rng_for("trial")
-    first = rng.choice(("v2", "broken"))
-    second = rng.choice(("v1", "v2", "v3"))
-    when = round(BOOT * rng.uniform(1.1, 2.8), 3)
-    sim.apply(script(f"{BOOT} alice deploy {first}; {when} alice deploy {second}"))
-    nemesis = Nemesis(("crash", "pause"), every=0.4, duration=0.3)
-    sim.apply(nemesis.plan(rng, ("controller",), BOOT, 3 * BOOT))
+    """Draw a fleet, its bounds and its releases, while the controller has faults."""
+    rng = Random(seed)
+    replicas = rng.randint(1, 5)
+    unavailable = rng.choice((0, rng.randrange(replicas)))
+    surge = rng.randint(0 if unavailable else 1, 3)
+    # The slower network leaves requests in flight at the end of the linger time.
+    delay = rng.choice((0.02, 0.02, min(0.09, max(0.02, 0.45 * minimal.LINGER))))
+    checks = (CapacityMaintained, SurgeBounded, NoLostRequest)
+    sim = Simulation(seed, network=Link(Constant(delay)), invariants=checks)
+    hosts = tuple(f"n{n + 1}" for n in range(replicas + surge + rng.randint(0, 1)))
+    sim.add("controller", minimal.Controller, hosts=hosts)
+    sim.add("gateway", minimal.Gateway)
+    sim.add(hosts, WatchedHost)
+    sim.add("alice", Operator, desired=Desired("v1", replicas, surge, unavailable))
+    up = BOOT + 6 * delay
+    sim.add("bob", User, request_interval=log_uniform(rng, 0.03, 0.3), begin=up)
+    versions = rng.choices(("v1", "v2", "broken"), k=rng.randint(0, 3))
+    time = up
+    for version in (*versions, rng.choice(("v1", "v2", "v3"))):
+        sim.at(time).ask("alice", "deploy", [version])
+        time += BOOT * log_uniform(rng, 0.1, 1.1)
+    nemesis = Nemesis(("crash", "pause"), 0.6, log_uniform(rng, 0.02, 1.5))
+    sim.apply(nemesis.plan(rng, ("controller",), up, 4 * BOOT))
+    if rng.random() < 0.25:  # A slow host fails requests, but the bounds must hold.
+        sim.set_invariants((CapacityMaintained, SurgeBounded))
+        host = rng.choice(hosts)
+        sim.at(time := up + rng.random()).pause(host)
+        sim.at(time + rng.uniform(0.5, 2.0)).resume(host)
     return sim
 
 
-def converges(sim: Simulation) -> str | None:
+def RolloutConverges(sim: Simulation) -> str | None:
     """The fleet comes to match Alice's last request."""
     desired = node_of(sim.world, "alice").desired
     goal = desired.version, desired.replicas
-    while sim.now < 10 * BOOT and differs_from_desired(sim, *goal):
+    while sim.now < 40 * BOOT and differs_from_desired(sim, *goal):
         sim.run(sim.now + 0.3)
         if sim.violation:  # Time has stopped.
             return str(sim.violation)

@@ -2,8 +2,9 @@
 
 from lessons.check import Counterexample, SimulationCheck
 from lessons.minimal.edge import MAX_PACKET_ID, Packet
-from lessons.operations.edge.study.checks.invariants import ShadowConverges
+from lessons.operations.edge.study import minimal_scenarios
 from lessons.operations.edge.study.minimal_scenarios import Backend, Sensor, link
+from lessons.sim import Simulation
 
 
 class RestartsExchange(Sensor):
@@ -62,6 +63,12 @@ class SendsOnlyOnChange(Backend):
             case "REPORTED":
                 self.session["reported"] = packet.document
                 self.commit()
+
+
+def ShadowConverges(sim: Simulation) -> str | None:
+    """Once the network heals, the device adopts and reports its desired state."""
+    # These runs lose nothing else, so one reconnection is enough.
+    return minimal_scenarios.ShadowConverges(sim, keep_alives=6)
 
 
 def outage(start: float, role: str) -> SimulationCheck:

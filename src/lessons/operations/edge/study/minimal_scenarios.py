@@ -2,12 +2,18 @@
 
 from __future__ import annotations
 
-from typing import Any
+from functools import partial
+from random import Random
+from typing import Any, ClassVar
 
-from lessons.minimal.edge import Cloud, Device, Packet
+from lessons.check import log_uniform, variant
+from lessons.check.sweeps.liveness import eventually
+from lessons.minimal.edge import KEEP_ALIVE, MAX_PACKET_ID, Cloud, Device, Packet
+from lessons.operations.edge.study.checks import invariants
 from lessons.operations.edge.study.checks.invariants import (
     INVARIANTS,
     NoAcknowledgedReadingLost,
+    NoDuplicateDelivery,
 )
 from lessons.operations.edge.study.checks.workload import CLOUD, SENSOR
 from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
@@ -19,6 +25,7 @@ class Sensor(Device):
 
     watched = ("link", "measured", "stored", "lamp", "finished")
     finished = False
+    taken: ClassVar[list[int]]  # Kept outside the node, where no crash can undo it.
 
     def __init__(self, qos: int, readings: int) -> None:
         super().__init__(CLOUD, qos)
@@ -31,7 +38,7 @@ class Sensor(Device):
     def measure(self) -> None:
         """Take the next reading, unless all have been taken."""
         if self.measured < self.readings:
-            self.session["measured"] = self.measured + 1
+            self.taken.append(self.measured + 1)
             self.publish(self.measured)
 
     def ask_finish(self) -> None:
@@ -46,7 +53,7 @@ class Sensor(Device):
     @property
     def measured(self) -> int:
         """The number of readings taken."""
-        return int(self.session.get("measured", 0))
+        return len(self.taken)
 
     @property
     def stored(self) -> tuple[int, ...]:
@@ -63,6 +70,7 @@ class Backend(Cloud):
     """A cloud node that exposes its session to pictures and invariants."""
 
     watched = ("stored", "delivered", "desired", "reported")
+    wishes: ClassVar[list[str]]  # Kept outside the node, where no crash can undo it.
 
     @property
     def stored(self) -> tuple[int, ...]:
@@ -77,7 +85,7 @@ class Backend(Cloud):
     @property
     def desired(self) -> str:
         """The desired state of the lamp."""
-        return str(self.session["desired"].lamp)
+        return self.wishes[-1]
 
     @property
     def reported(self) -> str:
@@ -86,6 +94,7 @@ class Backend(Cloud):
 
     def ask_lamp(self, desired: str = "on") -> None:
         """Set the lamp's desired state to "on" or "off"."""
+        self.wishes.append(desired)
         self.desire(desired)
 
 
@@ -110,8 +119,8 @@ def link(
     steady = Link(Constant(0.02), reorder=0.0)
     defaults: dict[str, Any] = {"network": steady, "invariants": INVARIANTS}
     sim = Simulation(seed, **defaults | options)
-    sim.add(SENSOR, device, qos=qos, readings=readings)
-    sim.add(CLOUD, cloud, peer=SENSOR)
+    sim.add(SENSOR, variant(device, taken=[]), qos=qos, readings=readings)
+    sim.add(CLOUD, variant(cloud, wishes=["off"]), peer=SENSOR)
     if story:
         sim.apply(script(story))
     return sim
@@ -127,12 +136,50 @@ def two_outages(device: type[Sensor]) -> Trace:
     return sim.run(4.6)
 
 
+class AgedSensor(Sensor):
+    """Skips most packet identifiers, so that a short run has to reuse some."""
+
+    def acknowledged(self, kind: str) -> None:
+        super().acknowledged(kind)
+        if kind != "PUBREC" and 2 < self.session["packet_id"] < MAX_PACKET_ID:
+            self.session["packet_id"] = MAX_PACKET_ID
+
+
 def unreliable_link(seed: int) -> Simulation:
-    """Send five readings and two state changes under two seconds of random faults."""
-    network = Link(LogNormal(0.02, 0.5), loss=0.02, duplicate=0.02, reorder=0.02)
+    """Draw the QoS, the readings, changes of the lamp, and outages of any length."""
+    rng = Random(seed)
+    qos = rng.choice((1, 2, 2))
     sim = link(
-        "0.4 cloud lamp off; 1.2 cloud lamp on", 2, 5, seed=seed, network=network
+        qos=qos,
+        readings=rng.randint(1, 12),
+        device=rng.choice((Sensor, AgedSensor)),
+        seed=seed,
+        network=Link(LogNormal(0.02, 0.5), loss=0.02, duplicate=0.05, reorder=0.2),
+        invariants=[
+            it for it in INVARIANTS if qos == 2 or it is not NoDuplicateDelivery
+        ],
     )
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.3, duration=0.3)
-    sim.apply(nemesis.plan(sim.world.rng_for("faults"), (SENSOR, CLOUD), 0.0, 2.0))
+    end = rng.uniform(1.0, 4.0)
+    times = sorted(rng.uniform(0, end) for _ in range(rng.randint(1, 4)))
+    for number, time in enumerate(times):
+        sim.at(time).ask(CLOUD, "lamp", ["off" if number % 2 else "on"])
+    kinds = ("crash", "pause", "partition", "one_way")
+    nemesis = Nemesis(kinds, log_uniform(rng, 0.2, 1.0), log_uniform(rng, 0.01, 3.0))
+    sim.apply(nemesis.plan(rng, (SENSOR, CLOUD), 0.0, end))
+    for _ in range(rng.choice((0, 2, 6))):  # Stragglers from abandoned connections.
+        sim.at(rng.uniform(0.5, end)).replay_messages(rng.randint(1, 60))
     return sim
+
+
+def AllReadingsDelivered(sim: Simulation) -> str | None:
+    """Once the network heals, every queued reading is delivered."""
+    check = partial(invariants.AllReadingsDelivered, sim)
+    eventually(sim, lambda: not check(), 10 + 40 * KEEP_ALIVE, every=0.25)
+    return check()
+
+
+def ShadowConverges(sim: Simulation, keep_alives: int = 40) -> str | None:
+    """Once the network heals, the device adopts and reports its desired state."""
+    check = partial(invariants.ShadowConverges, sim)
+    eventually(sim, lambda: not check(), keep_alives * KEEP_ALIVE, every=0.25)
+    return check()

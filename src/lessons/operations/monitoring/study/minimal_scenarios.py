@@ -21,7 +21,7 @@ from lessons.operations.monitoring.study.checks.observation import (
     RuleResult,
 )
 from lessons.operations.monitoring.study.checks.workload import OnCall
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, Simulation, script
 
 STEADY = Link(Constant(0.01))
 FLAPPING = "0 a load 74 86; 599 a load 50; 725 crash b"
@@ -163,24 +163,3 @@ def print_inbox(sim: Simulation, until: float) -> None:
     sim.run(until)
     for time, notification in cast(OnCall, sim.node("alice")).inbox:
         print(f"{time:3.0f} s  {sms(notification)}")
-
-
-def with_faults(seed: int) -> Simulation:
-    """Vary the loads for six minutes, with crashes, partitions and a lossy network."""
-    lossy = Link(LogNormal(0.05, 2.0), loss=0.05, duplicate=0.05)
-    sim = cluster("0 a load 95", for_duration=30 * (seed % 3), seed=seed, network=lossy)
-    rng = sim.world.rng_for("workload")
-    actions = [
-        "a load 10",
-        "a load 95",
-        "b load 95",
-        "alice silence a 90",
-        "alice away 60",
-    ]
-    sim.apply(script("; ".join(f"{rng.randrange(300)} {each}" for each in actions)))
-    sim.apply(
-        Nemesis(("crash",), 80, 90).plan(rng, ("b", "monitor", "notifier"), 0, 360)
-    )
-    nodes = ("monitor", "notifier", "alice")
-    sim.apply(Nemesis(("partition",), 150, 60).plan(rng, nodes, 0, 360))
-    return sim

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import fsum
-from random import Random
 from typing import Any
 
 from lessons.check import Counterexample, SimulationCheck, variant, with_mixin
@@ -18,7 +17,7 @@ from lessons.operations.scheduler.study.checks.invariants import (
 )
 from lessons.operations.scheduler.study.checks.observation import Board, board_of
 from lessons.operations.scheduler.study.checks.workload import ENDLESS
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, Simulation, script
 
 SAFETY = (NoOvercommit, OneResultPerTask)
 STEADY = Link(Constant(0.001))
@@ -64,11 +63,24 @@ class AcceptsLateReports(Scheduler):
         self.results[self.history[number - 1].spec.id] = number
 
 
-class WatchedScheduler:
+class WatchedScheduler(Scheduler):
     """A mixin that exposes a minimal scheduler's state."""
 
     watched = ("board", "accepted")
     active = True
+    choices = 0  # In the current pass.
+
+    def schedule(self) -> None:
+        """Begin a pass."""
+        self.choices = 0
+        super().schedule()
+
+    def choose(self) -> tuple[Task, str, list[Attempt]] | None:
+        """Interrupt a pass that would never end, and so would hang the simulator."""
+        self.choices += 1
+        if self.choices > 10 * (len(self.tasks) + 1):
+            raise TimeoutError("one scheduling pass keeps starting the same tasks")
+        return super().choose()
 
     @property
     def board(self) -> Board:
@@ -76,7 +88,7 @@ class WatchedScheduler:
         return board_of(self)
 
     @property
-    def accepted(self: Any) -> tuple[tuple[str, int], ...]:
+    def accepted(self) -> tuple[tuple[str, int], ...]:
         """Each complete task with the attempt whose result was accepted."""
         return tuple(self.results.items())
 
@@ -170,29 +182,6 @@ def urgent_task() -> Simulation:
     return sim
 
 
-def random_faults(seed: int, design: type[Scheduler] = Scheduler) -> Simulation:
-    """Run tasks of random sizes and priorities on two unreliable workers."""
-    network = Link(LogNormal(0.02, 1.0), loss=0.05, duplicate=0.05)
-    tasks = batch("alice", 1, 3, 3, 0.8) + batch("bob", 2, 1, 2, 0.5)
-    sim = cluster(tasks, [(3, 6), (4, 4)], design, seed, network)
-    rng = sim.world.rng_for("faults")
-    urgent = [rng.randint(1, 3), rng.randint(1, 4), rng.randint(1, 2), 0.3]
-    sim.at(rng.uniform(0.2, 1.5)).ask("bob", "submit", urgent)
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.6, duration=1.8)
-    sim.apply(nemesis.plan(rng, ("w1", "w2"), 0.2, 3.0))
-    return sim
-
-
-def finishes(sim: Simulation) -> str | None:
-    """All tasks complete after the last fault."""
-    scheduler: Any = sim.node("master")
-    while sim.now < 20 and not sim.violation:
-        if len(scheduler.results) == len(scheduler.tasks):
-            break
-        sim.run(sim.now + 0.5)
-    return str(sim.violation) if sim.violation else AllTasksFinish(sim)
-
-
 SHOWN = (
     Counterexample(
         "sum of shares",
@@ -222,25 +211,3 @@ SHOWN = (
         "",
     ),
 )
-
-
-def runs_a_new_task(sim: Simulation) -> str | None:
-    """A newly submitted task completes."""
-    scheduler: Any = sim.node("master")
-    before = len(scheduler.results)
-    for _ in range(5):  # A submission may be lost.
-        sim.at(sim.now).ask("bob", "submit", [1, 1, 0, 0.1])
-        sim.run(sim.now + 2.0)
-        if sim.violation or len(scheduler.results) > before:
-            return None
-    return "five submissions have had no result"
-
-
-def random_demands(seed: int) -> Simulation:
-    """Two users compete for one worker with tasks of random shapes, some too large."""
-    rng = Random(seed)
-    tasks = []
-    for user in ("alice", "bob"):
-        memory = rng.choice((1, 1, 2, 3, 4, 40))
-        tasks += batch(user, rng.choice((1, 1, 2)), memory, 20, seconds=0.1)
-    return cluster(tasks, [(30, 30)], seed=seed, invariants=(*SAFETY, SharingIncentive))

@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from contextlib import suppress
+from itertools import pairwise
 from typing import TYPE_CHECKING, Any
 
-from lessons.check import invariant, with_mixin
+from lessons.check import invariant, log_uniform, with_mixin
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal import tracing as minimal
 from lessons.node import TimedOut
 from lessons.operations.tracing import SpanRecord, TraceTree
@@ -68,6 +71,7 @@ class RecordingTracer(minimal.Tracer):
         """Show the span as finished."""
         finished = super().end(span, ok)
         self.node.ended.append(finished.context)
+        self.node.outcomes.append((finished, ok))
         self.node.by_id[span.context.span_id] = bar(finished)
         self.node.bars = tuple(self.node.by_id.values())
         return finished
@@ -85,6 +89,7 @@ class WatchedService(minimal.Service):
         self.mail = mail
         self.by_id: dict[int, SpanBar] = {}
         self.ended: list[minimal.Context] = []
+        self.outcomes: list[tuple[minimal.Span, bool]] = []
 
     @property
     def sent(self) -> int:
@@ -284,20 +289,86 @@ def late_email(tail: type[minimal.TailCollector]) -> Simulation:
     return shop("0 alice order 1", 1, "tail", 0, mail=True, tail=tail)
 
 
-def faulty_shop(seed: int, sampling: str = "") -> Simulation:
-    """Four requests under random faults. A service crashes, the collector never."""
-    link = Link(LogNormal(0.005, 0.5), loss=0.05, duplicate=0.05)
+def random_shop(seed: int, link: Link, sampling: str, failures: float) -> Simulation:
+    """Draw the sampling, the buffers and the requests, of which a share fail."""
     checks = (StoredTracesAreComplete, DroppedSpansAreCounted)
     sim = Simulation(seed, network=link, invariants=checks)
-    rng = sim.world.rng_for("trial")
-    populate(sim, sampling or STRATEGIES[seed % 2], 50, 0.5, rng.choice((1, 100)))
-    sim.add(ALICE, Customer, count=4, gap=0.4, failing=(rng.randint(1, 4),))
-    victim = rng.choice(CHAIN)
-    sim.at(2.1).crash(victim)
-    sim.at(2.2).restart(victim)
-    faults = Nemesis(("pause", "partition", "clock_step"), every=0.5, duration=0.3)
-    sim.inject_random_faults(faults, until=2.0)
+    rng = sim.world.rng_for("shop")
+    populate(
+        sim,
+        sampling or rng.choice(("head", "tail")),
+        percent=rng.choice((0, 25, 50, 50, 100)),
+        wait=log_uniform(rng, 0.1, 3.0),
+        capacity=rng.choice((1, 2, 100, 100)),
+        mail=rng.random() < 0.3,
+    )
+    count = rng.randint(2, 8)
+    failing = tuple(n for n in range(1, count + 1) if rng.random() < failures)
+    gap = log_uniform(rng, 0.05, 0.5)
+    sim.add(ALICE, Customer, count=count, gap=gap, failing=failing)
     return sim
 
 
-FINAL_CHECKS = (OneRequestPerTrace, ConsistentSampling)
+def faulty_shop(seed: int, sampling: str = "") -> Simulation:
+    """Requests under random faults. A service may crash, but the collector never."""
+    link = Link(LogNormal(0.01, 0.8), loss=0.05, duplicate=0.05)
+    sim = random_shop(seed, link, sampling, failures=0.3)
+    rng = sim.world.rng_for("trial")
+    if rng.random() < 0.5:
+        sim.at(rng.uniform(0.1, 3.0)).restart(rng.choice(CHAIN))
+    kinds = ("pause", "partition", "clock_step")
+    faults = Nemesis(kinds, every=0.5, duration=log_uniform(rng, 0.1, 2.0))
+    sim.inject_random_faults(faults, until=3.0)
+    return sim
+
+
+def unreachable_collector(seed: int) -> Simulation:
+    """Only the collector is cut off, so that no request has a reason to be slow."""
+    sim = random_shop(seed, Link(Constant(0.001)), "", failures=0.0)
+    rng = sim.world.rng_for("trial")
+    begin = log_uniform(rng, 0.01, 2.0)
+    sim.at(begin).isolate("collector")
+    sim.at(begin + log_uniform(rng, 0.5, 20.0)).heal()
+    return sim
+
+
+@invariant("A span is a child of its caller's span, and has a true outcome.")
+def SpansDescribeCalls(sim: Simulation) -> Iterator[str]:
+    """Compare the finished spans with the chain of services."""
+    callers = {callee: caller for caller, callee in pairwise(CHAIN)} | {MAIL: "orders"}
+    services = live_nodes(sim.world, WatchedService)
+    outcomes = [each for service in services for each in service.outcomes]
+    by_id = {span.context.span_id: span for span, _ in outcomes}
+    for span, ok in outcomes:
+        name = f"the span of {span.service} for request {span.request}"
+        if span.duration <= 0 or span.ok != ok:
+            yield f"{name} has ok={span.ok} and a duration of {span.duration:.2f} s"
+        if span.parent_id is None:
+            if span.service in callers:
+                yield f"{name} has no parent"
+        elif parent := by_id.get(span.parent_id):
+            if parent.service != callers.get(span.service):
+                yield f"{name} is a child of the span of {parent.service}"
+            if parent.context.trace_id != span.context.trace_id:
+                yield f"{name} is not in its parent's trace"
+
+
+def ExportFinishes(sim: Simulation) -> str | None:
+    """Once faults stop, every buffer empties and every trace is decided."""
+
+    def waiting() -> list[str]:
+        services = live_nodes(sim.world, WatchedService)
+        names = [service.name for service in services if service.exporter.buffer]
+        return [*names, "collector"] if sim.state["collector"].waiting else names
+
+    if eventually(sim, lambda: not waiting(), within=60.0, every=1.0):
+        return None
+    return f"spans are still waiting in {', '.join(waiting())}"
+
+
+FINAL_CHECKS = (
+    ExportFinishes,
+    OneRequestPerTrace,
+    ConsistentSampling,
+    SpansDescribeCalls,
+)

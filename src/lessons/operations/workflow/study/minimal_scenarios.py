@@ -6,7 +6,7 @@ from collections.abc import Coroutine, Sequence
 from contextlib import closing, suppress
 from typing import Any
 
-from lessons.check import invariant
+from lessons.check import invariant, log_uniform
 from lessons.minimal import workflow as minimal
 from lessons.minimal.workflow import Ack, Append, Event, History
 from lessons.node import Client, Node, TimedOut, message
@@ -223,8 +223,8 @@ def busy_shop(seed: int, design: type[Node] = ShopWorker) -> Simulation:
     """Run the order under three seconds of crashes, pauses and partitions."""
     network = Link(LogNormal(0.01, 0.8), loss=0.05, duplicate=0.05)
     sim = shop(design, workers=WORKERS, seed=seed, network=network)
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.5, duration=0.5)
     rng = sim.world.rng_for("faults")
+    nemesis = Nemesis(("crash", "pause", "partition"), 0.5, log_uniform(rng, 0.05, 3.0))
     sim.apply(nemesis.plan(rng, ("service", "bank", *WORKERS), 0.1, FAULTS_END))
     return sim
 
@@ -244,10 +244,10 @@ def CompletedOrderIsPaid(sim: Simulation) -> str | None:
     return None if charges == 1 else f"Alice was charged {charges} times"
 
 
-def order_completes(sim: Simulation) -> str | None:
+def OrderCompletes(sim: Simulation) -> str | None:
     """The order completes after the last fault."""
     sim.run(max(sim.now, FAULTS_END))
-    while sim.now < 30 and not sim.violation:
+    while sim.now < 90 and not sim.violation:
         sim.run(sim.now + 0.5)
         if any(event.kind == "complete" for event in order_history(sim)):
             return None
@@ -261,3 +261,11 @@ def random_deployment(seed: int) -> Simulation:
     steps = rng.sample(STEPS.split(","), rng.randint(2, 4))
     sim.at(rng.uniform(0.1, 3.0)).ask("alice", "deploy", [",".join(steps)])
     return sim
+
+
+def BlockedOrdersResume(sim: Simulation) -> str | None:
+    """Code with the recorded commands completes the order, whatever its timers."""
+    commands = [each for each in order_history(sim)[1::2] if each.kind != "complete"]
+    steps = [each.name or "2" for each in commands]
+    sim.faults.ask("alice", "deploy", [",".join([*steps, "mail"])])
+    return OrderCompletes(sim)

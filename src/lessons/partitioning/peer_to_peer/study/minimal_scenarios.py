@@ -204,10 +204,13 @@ def network(
 
 
 def converged(seed: int) -> Simulation:
-    """Build 12 peers that have all met each other, with k = 2."""
+    """Draw k, alpha and up to 20 peers, which have met each other in any order."""
     sim = Simulation(seed, network=UNEVEN, invariants=(LiveContactsKept,))
-    names = addresses(12, seed)
-    sim.add(names, WatchedPeer, met=tuple(names), k=2)
+    rng = sim.world.rng_for("peers")
+    names = addresses(rng.randint(2, 20), seed)
+    settings = {"k": rng.randint(2, 4), "alpha": rng.randint(1, 3)}
+    for name in names:
+        sim.add(name, WatchedPeer, met=tuple(rng.sample(names, len(names))), **settings)
     return sim
 
 

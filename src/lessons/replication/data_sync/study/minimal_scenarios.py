@@ -3,20 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Callable
-from random import Random
 from typing import ClassVar
 
 from lessons.check import with_mixin
 from lessons.minimal.data_sync import Record, Replica, Version
 from lessons.node import message
 from lessons.replication.data_sync.study.minimal_invariants import (
-    CheckpointIsSafe,
     Convergence,
     NoLostEdits,
     NoResurrection,
     UserEdit,
 )
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform
+from lessons.sim import Constant, Link, Simulation
 
 DEVICES = ("laptop", "phone", "tablet")
 INVARIANTS = (NoLostEdits, NoResurrection, Convergence)
@@ -148,35 +146,3 @@ def deletion(design: type[Replica] = Replica) -> Simulation:
         ("phone", "pull", "tablet"),
     ]
     return timeline(design, steps, NoResurrection)
-
-
-def busy_devices(seed: int, design: type[Replica] = Replica) -> Simulation:
-    """Twelve edits of two keys, with crashes, partitions and unreliable messages."""
-    network = Link(Uniform(0.001, 0.1), loss=0.05, duplicate=0.05)
-    sim = Simulation(seed, network=network, invariants=(*INVARIANTS, CheckpointIsSafe))
-    sim.add(DEVICES, with_mixin(design, WatchedReplica), interval=0.5)
-    rng = Random(f"edits/{seed}")
-    for number in range(1, 13):
-        device = rng.choice(DEVICES)
-        key = rng.choice(("tent", "rope"))
-        if rng.random() < 0.3:
-            sim.at(number / 5).ask(device, "delete", [key])
-        else:
-            sim.at(number / 5).ask(device, "write", [key, f"edit {number}"])
-    nemesis = Nemesis(("crash", "partition"), every=0.5, duration=0.4)
-    sim.inject_random_faults(nemesis, until=2.5)
-    return sim
-
-
-def all_devices_agree(sim: Simulation) -> list[str]:
-    """All devices come to hold the same records."""
-    first, *others = (
-        {key: entry.record for key, entry in sim.state[name].entries.items()}
-        for name in DEVICES
-    )
-    return [
-        f"the {DEVICES[0]} and the {name} disagree about “{key}”"
-        for name, other in zip(DEVICES[1:], others, strict=True)
-        for key in sorted(first | other)
-        if first.get(key) != other.get(key)
-    ]

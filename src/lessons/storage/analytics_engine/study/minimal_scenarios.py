@@ -2,13 +2,12 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable
+from collections.abc import Callable, Sequence
 from random import Random
-from typing import Any
+from typing import Any, ClassVar
 
-from lessons.check import Sweep, invariant, variant
+from lessons.check import Sweep, invariant, log_uniform, variant
 from lessons.minimal.analytics_engine import (
-    AGGREGATES,
     Batch,
     Between,
     Coordinator,
@@ -27,6 +26,11 @@ SIX_FLIGHTS: Batch = {
     "origin": ["JFK", "JFK", "LGA", "EWR", "JFK", "JFK"],
     "dest": ["ATL", "MIA", "ATL", "ATL", "MIA", "MIA"],
     "delay": [10, 0, 20, 60, 5, 25],
+}
+COLUMNS: Batch = {
+    "month": list(range(1, 7)),
+    "dest": ["ATL", "BOS", "MIA", "ORD"],
+    "delay": list(range(-5, 10)),
 }
 RELIABLE = Link(Constant(0.005), reorder=0.0)
 FUNCTIONS: dict[str, Callable[[list[Any]], Any]] = {
@@ -53,6 +57,7 @@ class WatchedCoordinator(Coordinator):
 
     def __init__(self, workers: list[str], table: Batch, query: Query) -> None:
         super().__init__(workers)
+        self.table = table
         self.query = query
         self.expected = row_by_row(table, query)
 
@@ -100,6 +105,7 @@ def cluster(
     size: int = 2,
     design: type[Coordinator] = Coordinator,
     worker: type[Worker] = Worker,
+    observer: type[WatchedCoordinator] = WatchedCoordinator,
     seed: int = 1,
     network: Link = RELIABLE,
     checked: bool = True,
@@ -109,7 +115,7 @@ def cluster(
     invariants = [TaskOutputsCountOnce] if checked else []
     sim = Simulation(seed, network=network, invariants=invariants)
     sim.add(names, worker, table=row_groups(table, size))
-    observed = variant(design, mixins=[WatchedCoordinator])
+    observed = variant(design, mixins=[observer])
     sim.add("coordinator", observed, workers=names, table=table, query=query)
     return sim
 
@@ -125,40 +131,58 @@ def slow_worker(design: type[Coordinator]) -> Any:
     return sim.state["coordinator"].result
 
 
+class BusyCoordinator(WatchedCoordinator):
+    """Submits the next query as soon as it has the right answer to the previous one."""
+
+    later: ClassVar[Sequence[Query]]
+    submitted = 0
+
+    def on_output(self, sender: str, output: Output) -> None:
+        super().on_output(sender, output)
+        if self.result == self.expected and self.submitted < len(self.later):
+            query = self.later[self.submitted]
+            self.submitted += 1
+            self.expected = row_by_row(self.table, query)
+            self.submit(query)
+
+
+def random_query(rng: Random) -> Query:
+    """Draw a query with up to three predicates, which may share a column."""
+    where = []
+    for column in rng.choices(list(COLUMNS), k=rng.choice((0, 1, 1, 2, 3))):
+        low, *_, high = sorted(rng.choices(COLUMNS[column], k=rng.randint(2, 4)))
+        where.append(Between(column, low, high))
+    key = rng.choice(list(COLUMNS))
+    return Query(key, rng.choice(list(FUNCTIONS)), "delay", tuple(where))
+
+
 def trial(seed: int, design: type[Coordinator] = Coordinator) -> Simulation:
-    """Run a random query on a random table, while workers and the network fail."""
+    """Run random queries on a random table, while workers and the network fail."""
     rng = Random(seed)
-    rows = rng.randrange(25)
-    table: Batch = {
-        "month": sorted(rng.choices(range(1, 13), k=rows)),
-        "dest": rng.choices(["ATL", "BOS", "MIA", "ORD"], k=rows),
-        "delay": rng.choices(range(-5, 10), k=rows),
-    }
-    predicates = [
-        Between("month", rng.randint(1, 6), rng.randint(6, 12)),
-        Between("delay", rng.randint(-5, 2), rng.randint(2, 9)),
-    ]
-    where = tuple(rng.sample(predicates, rng.randrange(3)))
-    query = Query(
-        rng.choice(["month", "dest"]), rng.choice([*AGGREGATES]), "delay", where
-    )
+    rows = rng.randrange(40)
+    table = {name: rng.choices(values, k=rows) for name, values in COLUMNS.items()}
+    table[rng.choice(list(table))].sort()
+    first, *later = (random_query(rng) for _ in range(rng.randint(1, 3)))
+    workers = rng.randint(1, 5)
     sim = cluster(
         table,
-        query,
-        workers=rng.randint(1, 4),
-        size=rng.randint(1, 6),
+        first,
+        workers=workers,
+        size=rng.randint(1, 8),
         design=design,
+        observer=variant(BusyCoordinator, later=later),
         seed=seed,
         network=Link(Uniform(0.001, 0.12), 0.1, 0.1),
     )
-    sim.at(rng.uniform(0.001, 0.2)).crash("w1")
-    sim.at(0.4).restart("w1")
-    sim.inject_random_faults(
-        Nemesis(("pause", "partition"), every=0.1, duration=0.15), until=0.5
-    )
+    victim = f"w{rng.randint(1, workers)}"
+    sim.at(rng.uniform(0.001, 0.3)).crash(victim)
+    if workers == 1 or rng.random() < 0.5:
+        sim.at(0.3 + log_uniform(rng, 0.01, 5.0)).restart(victim)
+    faults = Nemesis(("pause", "partition"), 0.2, log_uniform(rng, 0.03, 1.0))
+    sim.inject_random_faults(faults, until=1.0)
     return sim
 
 
 SWEEP = Sweep(
-    trial, until=10.0, final_checks=(MatchesSingleNode, QueryFinishes), aimed=True
+    trial, 120.0, (MatchesSingleNode, QueryFinishes), aimed=True, asynchronous=True
 )

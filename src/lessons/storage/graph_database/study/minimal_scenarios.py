@@ -3,14 +3,14 @@
 from __future__ import annotations
 
 from collections import defaultdict
-from collections.abc import Iterable
+from collections.abc import Iterable, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from math import fsum, isclose
 from random import Random
 from typing import cast
 
-from lessons.check import invariant, with_mixin
+from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal.graph_database import (
     Coordinator,
     Deliver,
@@ -23,11 +23,10 @@ from lessons.minimal.graph_database import (
     Worker,
     breadth_first,
     build_graph,
-    greedy_partition,
     hash_partition,
 )
 from lessons.node import TimedOut, message
-from lessons.sim import Constant, Link, Nemesis, Simulation, State, Uniform
+from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, State, Uniform
 from lessons.storage.graph_database.study.checks.workload import NAMES, PEOPLE, SERVERS
 
 EDGES = [(NAMES[e.source], NAMES[e.target]) for person in PEOPLE for e in person.out]
@@ -234,7 +233,9 @@ def busy_cluster(seed: int, design: type[Coordinator] = Coordinator) -> Simulati
     for number in range(1, 9):
         query = [rng.choice(NAMES), rng.randint(0, 4)]
         sim.at(0.2 * number).ask("alice", "traverse", query)
-    sim.inject_random_faults(Nemesis(("crash",), every=0.5, duration=0.1), until=1.6)
+    sim.inject_random_faults(
+        Nemesis(("crash",), 0.5, log_uniform(rng, 0.01, 1.0)), until=1.6
+    )
     return sim
 
 
@@ -244,9 +245,10 @@ def pregel(
     program: PageRank,
     seed: int = 1,
     worker: type[Worker] = Worker,
+    network: Link | None = None,
 ) -> Simulation:
-    """Build a master and its workers. A message takes between 1 and 20 ms."""
-    sim = Simulation(seed, network=Link(Uniform(0.001, 0.02)))
+    """Build a master and its workers. By default, a message takes 1 to 20 ms."""
+    sim = Simulation(seed, network=network or Link(Uniform(0.001, 0.02)))
     workers = sorted(set(owners.values()))
     sim.add(workers, worker, graph=graph, owners=owners, program=program)
     sim.add("master", Master, workers=workers)
@@ -264,13 +266,27 @@ def values_of(sim: Simulation) -> dict[str, float]:
     return dict(sorted(item for w in workers_of(sim) for item in w.values.items()))
 
 
-def random_ranking(seed: int, worker: type[Worker] = Worker) -> Simulation:
-    """Run four iterations of PageRank on a random graph with twelve vertices."""
+def random_edges(rng: Random) -> tuple[Sequence[str], list[tuple[str, str]]]:
+    """Draw vertices and edges, among which may be loops and repeated edges."""
+    ids = rng.sample(NAMES, rng.randint(1, len(NAMES)))
+    count = rng.randint(0, 3 * len(ids))
+    return ids, [(rng.choice(ids), rng.choice(ids)) for _ in range(count)]
+
+
+def random_job(seed: int, program: type[PageRank], worker: type[Worker]) -> Simulation:
+    """Draw a graph, its placement, the program's settings and the spread of delays."""
     rng = Random(seed)
-    edges = [(rng.choice(NAMES), rng.choice(NAMES)) for _ in range(20)]
-    graph = build_graph(NAMES, edges)
-    placements = [hash_partition(graph, SERVERS), greedy_partition(graph, SERVERS, 5)]
-    return pregel(graph, rng.choice(placements), PageRank(12, 4), seed, worker)
+    graph = build_graph(*random_edges(rng))
+    shards = rng.randint(1, 5)
+    owners = {id: f"n{rng.randint(1, shards)}" for id in graph}
+    settings = program(len(graph), rng.randint(1, 6), rng.choice((0.5, 0.85)))
+    network = Link(LogNormal(0.01, rng.choice((0.5, 1.0, 2.0))))
+    return pregel(graph, owners, settings, seed, worker, network)
+
+
+def random_ranking(seed: int, worker: type[Worker] = Worker) -> Simulation:
+    """Run PageRank on a random graph."""
+    return random_job(seed, PageRank, worker)
 
 
 def RankingFinishes(sim: Simulation) -> str | None:

@@ -4,16 +4,26 @@ from __future__ import annotations
 
 from collections.abc import Awaitable
 from functools import cache
+from random import Random
 from typing import Any, get_args
 from zlib import crc32
 
-from lessons.check import Succeeds, Sweep, with_mixin
+from lessons.check import Succeeds, Sweep, log_uniform, variant, with_mixin
 from lessons.minimal import object_store as minimal
 from lessons.minimal.object_store import Commit, Lookup, Outcome, encode
 from lessons.node import TimedOut
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    LogNormal,
+    Nemesis,
+    Simulation,
+    Uniform,
+    script,
+)
+from lessons.storage.object_store.study.checks import invariants
 from lessons.storage.object_store.study.checks.invariants import (
-    DisksMatchMetadata,
     FragmentsAreStored,
     ObjectsAreIntact,
     OperationsAreLinearizable,
@@ -236,31 +246,60 @@ def busy_store(seed: int, design: str | type = "correct") -> Simulation:
     network = Link(Uniform(0.001, 0.02), loss=0.01)
     sim = cluster(seed, design=design, network=network, repair=minimal.RepairService)
     rng = sim.world.rng_for("workload")
-    for number in range(1, 8):
+    busy = log_uniform(rng, 0.1, 0.8)  # In a short period, most operations overlap.
+    first = rng.uniform(0.01, 0.81 - busy)
+    for number in range(1, rng.randint(4, 10)):
         operation = rng.choice(("put", "put", "create", "get", "get"))
         args = [] if operation == "get" else [f"v{number}"]
-        time = round(rng.uniform(0.01, 0.8), 3)
+        time = round(first + rng.uniform(0, busy), 3)
         sim.at(time).ask(rng.choice(("alice", "bob")), operation, args)
     for disk, damage in zip(rng.sample(DISKS, 2), ("wipe", "corrupt"), strict=True):
         sim.at(round(rng.uniform(0.1, 0.8), 3)).ask(disk, damage)
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.3, duration=0.1)
-    sim.apply(nemesis.plan(rng, tuple(sim.kinds), 0.1, 0.8))
+    nemesis = Nemesis(
+        ("crash", "pause", "partition"), 0.25, log_uniform(rng, 0.01, 0.6)
+    )
+    sim.apply(nemesis.plan(rng, tuple(sim.kinds), 0.1, 0.95))
     sim.at(1.0).ask("bob", "get")
     return sim
 
 
-def becomes_clean(sim: Simulation) -> str | None:
+def DisksMatchMetadata(sim: Simulation) -> str | None:
     """The repair service restores every fragment, and removes every orphan."""
-    while sim.now < 6 and not sim.violation and DisksMatchMetadata(sim):
+    end = sim.now + 5 + 5 * minimal.RepairService.period
+    while sim.now < end and not sim.violation and invariants.DisksMatchMetadata(sim):
         sim.run(sim.now + 0.3)
-    return DisksMatchMetadata(sim)
+    return invariants.DisksMatchMetadata(sim)
 
 
 SWEEP = Sweep(
     busy_store,
     1.2,
-    (becomes_clean, OperationsAreLinearizable),
+    (DisksMatchMetadata, OperationsAreLinearizable),
     name="minimal",
     aimed=True,
+    asynchronous=True,
     work=Succeeds("get"),
+)
+
+
+def contention(seed: int) -> Simulation:
+    """Let operations and frequent rounds overlap, on a network with uneven delays."""
+    rng = Random(seed)
+    repair = variant(minimal.RepairService, period=log_uniform(rng, 0.02, 0.1))
+    sim = cluster(seed, network=Link(LogNormal(0.002, 1.3)), repair=repair)
+    time = 0.01
+    for number in range(1, 10):
+        # A conditional put has work to do only while the key is absent.
+        writes = "create" if rng.random() < 1.7 / number else "put"
+        sim.at(time).ask(rng.choice(("alice", "bob")), writes, [f"v{number}"])
+        time += log_uniform(rng, 0.002, 0.1)
+    for _ in range(3):
+        sim.at(rng.uniform(0.01, 0.5)).ask(rng.choice(("alice", "bob")), "get")
+    for _ in range(rng.choice((0, 15))):
+        sim.at(rng.uniform(0.01, 0.5)).restart("metadata")
+    return sim
+
+
+CONTENTION_SWEEP = Sweep(
+    contention, 0.6, OperationsAreLinearizable, work=Succeeds("put")
 )

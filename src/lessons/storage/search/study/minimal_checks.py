@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator, Sequence
+from math import inf
 from random import Random
 from typing import Any
 
+from lessons.check import input_sweep, invariant
 from lessons.minimal.search import (
     IndexWriter,
     InvertedIndex,
@@ -16,6 +19,8 @@ from lessons.minimal.search import (
 from lessons.node import MemoryDisk
 
 WORDS = ("red", "fox", "snow", "rain")
+#: What a random run can add to writes, refreshes and crashes, in order.
+FEATURES = ("merges", "snapshots", "shards", "pages")
 Change = tuple[str, tuple[Any, ...]]
 
 
@@ -56,21 +61,32 @@ class ForgetfulMerge(IndexWriter):
         self.segments = (self.merge_output, *others)
 
 
-def mismatch(searchers: list[Searcher], texts: dict[int, str], rng: Random) -> str:
+def phrase(rng: Random, length: int) -> str:
+    """Draw some words, with capitals and punctuation here and there."""
+    words = rng.choices(WORDS, k=length)
+    return " ".join(rng.choice((each, each, f"{each.title()}!")) for each in words)
+
+
+def mismatch(
+    searchers: list[Searcher], texts: dict[int, str], seed: int, paged: bool
+) -> str:
     """Describe how a random search differs from a scan or a fresh index, if it does."""
-    words = rng.sample(WORDS, 2)
-    query = " ".join(words)
+    rng = Random(seed)
+    query = phrase(rng, rng.choice((0, 1, 2, 2, 2, 3)))
+    words = [word for word in WORDS if word in query.lower()]
     require_all = rng.random() < 0.5
-    test = all if require_all else any
-    scan = {id for id in texts if test(word in texts[id].split() for word in words)}
+    test = all if require_all and words else any
+    scan = {id for id in texts if test(word in texts[id].lower() for word in words)}
     fresh = Searcher((Segment(InvertedIndex(texts)),))
-    expected = search([fresh], query, len(texts), 0, require_all)
+    expected = search([fresh], query, len(texts) + 1, 0, require_all)
+    size = rng.randint(1, 3) if paged else len(texts) + 1
     pages = [
         hit
-        for offset in range(0, len(scan) + 1, 2)
-        for hit in search(searchers, query, 2, offset, require_all)
+        for offset in range(0, len(scan) + 1, size)
+        for hit in search(searchers, query, size, offset, require_all)
     ]
-    if pages == expected and {id for id, _, _ in pages} == scan:
+    found = sorted((id, text) for id, _, text in pages)
+    if pages == expected and found == sorted((id, texts[id]) for id in scan):
         return ""
     return (
         f"in the documents {texts}, a search for {test.__name__} of {query!r} gives "
@@ -85,25 +101,30 @@ def is_current(writer: IndexWriter, written: dict[int, str | None]) -> bool:
     return {id: text for id, _, text in hits} == texts
 
 
-def random_run(seed: int, design: type[IndexWriter] = IndexWriter) -> str:
-    """Perform 60 random steps on one to three shards, and describe any wrong result.
-
-    After each step, a new set of searchers is checked, and so is an older one.
-    """
+def random_run(
+    seed: int,
+    design: type[IndexWriter] = IndexWriter,
+    features: Sequence[str] = FEATURES,
+) -> str:
+    """Perform up to 60 random steps on up to four shards, and describe any error."""
     rng = Random(seed)
-    disks = [CrashableDisk() for _ in range(rng.randint(1, 3))]
+    other = Random(seed + 1)  # So that the writes do not depend on the features.
+    shards = rng.randint(1, 4)
+    disks = [CrashableDisk() for _ in range(shards if "shards" in features else 1)]
     writers = [design(disk) for disk in disks]
     acknowledged: list[dict[int, str | None]] = [{} for _ in disks]
     visible: list[dict[int, str | None]] = [{} for _ in disks]
     merging: set[int] = set()
     snapshots = []
-    for _ in range(60):
-        id = rng.randrange(8)
+    ids = rng.sample(range(20), rng.randint(2, 12))
+    weights = [rng.choice((9, 30)), 6, 5, rng.randint(0, 2)]
+    for _ in range(rng.randint(10, 60)):
+        id = rng.choice(ids)
         shard = shard_for(id, len(disks))
         writer = writers[shard]
-        (step,) = rng.choices(["write", "refresh", "merge", "crash"], [9, 6, 4, 1])
+        (step,) = rng.choices(["write", "refresh", "merge", "crash"], weights)
         if step == "write":
-            text = " ".join(rng.choices(WORDS, k=rng.randint(0, 4))) or None
+            text = phrase(rng, rng.randint(0, 4)) or None
             writer.write(id, text)
             acknowledged[shard][id] = text
         elif step == "refresh":
@@ -115,14 +136,79 @@ def random_run(seed: int, design: type[IndexWriter] = IndexWriter) -> str:
         elif shard in merging:
             writer.finish_merge()
             merging.remove(shard)
-        else:
-            writer.begin_merge([s for s in writer.segments if rng.random() < 0.8])
+        elif "merges" in features:
+            writer.begin_merge([s for s in writer.segments if other.random() < 0.8])
             merging.add(shard)
         if step in ("refresh", "crash") or is_current(writer, acknowledged[shard]):
             visible[shard] = dict(acknowledged[shard])
         texts = {id: text for part in visible for id, text in part.items() if text}
         snapshots.append(([each.searcher() for each in writers], texts))
-        for searchers, expected in (snapshots[-1], rng.choice(snapshots)):
-            if problem := mismatch(searchers, expected, rng):
+        query = rng.getrandbits(32)
+        older = [other.choice(snapshots)] if "snapshots" in features else []
+        for searchers, expected in (snapshots[-1], *older):
+            if problem := mismatch(searchers, expected, query, "pages" in features):
                 return problem
     return ""
+
+
+def caused_by(feature: str, rng: Random) -> str | None:
+    """Describe an error of a random run that does not occur without the feature."""
+    seed = rng.getrandbits(32)
+    simpler = FEATURES[: FEATURES.index(feature)]
+    problem = random_run(seed, features=(*simpler, feature))
+    return problem if problem and not random_run(seed, features=simpler) else None
+
+
+@invariant("After a refresh, searches reflect every acknowledged write and deletion.")
+def AcknowledgedWritesVisible(rng: Random) -> str | None:
+    """Write, delete, refresh and crash on one shard."""
+    return random_run(rng.getrandbits(32), features=()) or None
+
+
+@invariant("A merge does not change the hits, their scores or their order.")
+def MergePreservesResults(rng: Random) -> str | None:
+    """Also merge, while the writes continue."""
+    return caused_by("merges", rng)
+
+
+@invariant("A search sees the documents as they were at one point in time.")
+def SnapshotReads(rng: Random) -> str | None:
+    """Also use old searchers."""
+    return caused_by("snapshots", rng)
+
+
+@invariant("A document has the same score as in a single index of all the documents.")
+def ScoresIndependentOfSharding(rng: Random) -> str | None:
+    """Also spread the documents over shards."""
+    return caused_by("shards", rng)
+
+
+@invariant("Consecutive pages add up to the complete ranking.")
+def PagesMatchRanking(rng: Random) -> str | None:
+    """Also read the hits a few at a time."""
+    return caused_by("pages", rng)
+
+
+@invariant("Rarity, repetition and brevity never lower a score, and the best is first.")
+def RankingIsSensible(rng: Random) -> Iterator[str]:
+    """Rank documents that differ from the first in only one respect."""
+    texts = ["fox red", "fox fox", "owl red", "fox red" + " snow" * rng.randint(1, 5)]
+    texts += [phrase(rng, 3) for _ in range(rng.randrange(8))]
+    index = InvertedIndex(dict(enumerate(texts)))
+    hits = search([Searcher((Segment(index),))], "fox owl", len(texts), 0, False)
+    scores = {id: score for id, score, _ in hits}
+    if list(scores.values()) != sorted(scores.values(), reverse=True):
+        yield f"the hits are not in order of decreasing score: {hits}"
+    for better, worse in ((1, 0), (2, 0), (0, 3)):
+        if scores.get(better, -inf) < scores.get(worse, -inf):
+            yield f"for 'fox owl', {texts[worse]!r} ranks above {texts[better]!r}"
+
+
+MINIMAL_SWEEP = input_sweep(
+    AcknowledgedWritesVisible,
+    MergePreservesResults,
+    SnapshotReads,
+    ScoresIndependentOfSharding,
+    PagesMatchRanking,
+    RankingIsSensible,
+)

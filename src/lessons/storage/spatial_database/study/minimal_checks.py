@@ -11,9 +11,7 @@ from lessons.minimal import spatial_database as minimal
 from lessons.storage.spatial_database import BBox
 from lessons.storage.spatial_database.indexes import BoxScan
 from lessons.storage.spatial_database.orientation import in_polygon
-from lessons.storage.spatial_database.study.checks.invariants import (
-    BoundingBoxesAreMinimal,
-)
+from lessons.storage.spatial_database.study.checks import invariants
 
 
 class MinimalIndex(BoxScan):
@@ -50,8 +48,10 @@ class MinimalIndex(BoxScan):
 
 
 def random_box(rng: Random) -> minimal.Rect:
-    """Return a rectangle on a grid of 8 by 8 cells."""
-    return minimal.bounding_box((rng.randrange(8), rng.randrange(8)) for _ in "ab")
+    """Return a rectangle, a line or a point on a small grid around the origin."""
+    x, y = rng.choices(range(-3, 9), k=2)
+    width, height = rng.choices(range(rng.choice((1, 4, 10))), k=2)
+    return minimal.Rect(x, y, x + width, y + height)
 
 
 def random_tree(rng: Random) -> minimal.RTree:
@@ -66,25 +66,24 @@ def random_tree(rng: Random) -> minimal.RTree:
 def RangesCoverTheWindow(rng: Random) -> Iterator[str]:
     """Scan an index that has a row in every cell."""
     window = random_box(rng)
-    cells = {str(cell): cell for cell in product(range(8), range(8))}
-    index = sorted((minimal.z_order(x, y, 3), id) for id, (x, y) in cells.items())
+    bits = rng.randint(1, 4)
+    cells = {str(cell): cell for cell in product(range(2**bits), repeat=2)}
+    index = sorted((minimal.z_order(x, y, bits), id) for id, (x, y) in cells.items())
     inside = {
         id for id, at in cells.items() if BBox(*at, *at).intersects(BBox(*window))
     }
-    for size in (1, 2):
-        found = list(minimal.scan(index, minimal.key_ranges(window, 3, size)))
+    for size in (1, rng.randint(2, 5)):
+        found = list(minimal.scan(index, minimal.key_ranges(window, bits, size)))
         if missed := inside - set(found):
             yield f"the ranges for {window} miss the cell {min(missed)}"
         if size == 1 and len(found) > len(inside):
             yield f"{window} has {len(inside)} cells, but its ranges have {len(found)}"
 
 
-@invariant("An R-tree has minimal boxes, and answers queries as a full scan does.")
+@invariant("An R-tree answers queries as a full scan does.")
 def TreeMatchesFullScan(rng: Random) -> Iterator[str]:
     """Run a window query and a nearest-neighbour query."""
     tree = random_tree(rng)
-    if problem := BoundingBoxesAreMinimal(tree):
-        yield problem
     boxes = {id: BBox(*box) for id, box in tree.boxes.items()}
     window = random_box(rng)
     found = list(tree.search(window))
@@ -125,4 +124,36 @@ def PointsAreLocated(rng: Random) -> Iterator[str]:
         yield f"a search of {ring} gives {found} instead of {wanted}"
 
 
-CHECKS = (RangesCoverTheWindow, TreeMatchesFullScan, PointsAreLocated)
+@invariant("A search finds every row that a full scan finds.")
+def NoFalseNegatives(rng: Random) -> Iterator[str]:
+    """Search for each row's own box, keeping the rows outside the tree."""
+    tree = minimal.RTree(rng.randint(3, 8))
+    boxes = [random_box(rng) for _ in range(rng.randint(1, 30))]
+    rows = rng.choices(boxes, k=len(boxes))  # Some rows have the same box.
+    for number, box in enumerate(rows):
+        tree.insert(str(number), box)
+    for number, box in enumerate(rows):
+        if str(number) not in tree.search(box):
+            yield f"among {len(rows)} rows, the window {tuple(box)} misses an equal box"
+
+
+@invariant("Each entry's box is exactly the bounding box of the rows below it.")
+def BoundingBoxesAreMinimal(rng: Random) -> str | None:
+    """Check a random tree."""
+    return invariants.BoundingBoxesAreMinimal(random_tree(rng))
+
+
+@invariant("All leaves are at the same depth, and nodes are 40% to 100% full.")
+def TreeIsBalanced(rng: Random) -> str | None:
+    """Check a random tree."""
+    return invariants.TreeIsBalanced(random_tree(rng))
+
+
+CHECKS = (
+    NoFalseNegatives,
+    BoundingBoxesAreMinimal,
+    TreeIsBalanced,
+    RangesCoverTheWindow,
+    TreeMatchesFullScan,
+    PointsAreLocated,
+)

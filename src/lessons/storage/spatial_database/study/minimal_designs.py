@@ -1,9 +1,8 @@
 """Wrong versions of the minimal R-tree, and a comparison that exposes them."""
 
 from collections.abc import Iterator, Sequence
-from random import Random
 
-from lessons.check import Counterexample, PropertyCheck, invariant
+from lessons.check import Counterexample, PropertyCheck
 from lessons.minimal.spatial_database import (
     Entry,
     Rect,
@@ -83,14 +82,6 @@ def _tree(design: type[RTree], points: Sequence[tuple[int, int]]) -> RTree:
     for x, y in dict.fromkeys(points):
         tree.insert(f"({x}, {y})", Rect(x, y, x, y))
     return tree
-
-
-@invariant("A search finds every row that a full scan finds.")
-def minimal_tree_misses_no_row(rng: Random) -> str | None:
-    """Search a random window among random points."""
-    (x, y), *points = [(rng.randrange(20), rng.randrange(20)) for _ in range(30)]
-    window = Rect(x, y, x + rng.randrange(10), y + rng.randrange(10))
-    return NoFalseNegatives(_tree(RTree, points), window)
 
 
 def _diagonal(low: int, high: int) -> PropertyCheck:

@@ -1,8 +1,6 @@
 """Wrong versions of the minimal HNSW, and the properties that expose them."""
 
-from random import Random
-
-from lessons.check import Counterexample, PropertyCheck, invariant
+from lessons.check import Counterexample, PropertyCheck
 from lessons.minimal.vector_database import Filter, Hnsw, Neighbour, Vector, accept_all
 from lessons.storage.vector_database.study.experiments import clusters
 
@@ -87,6 +85,8 @@ def DegreeIsBounded(index: Hnsw) -> str | None:
         for node, others in edges.items():
             if len(others) > limit:
                 return f"node {node} has {len(others)} edges, and the limit is {limit}"
+            if node in others or not edges.keys() >= set(others):
+                return f"not all of {others} are other nodes of {node}'s layer"
     return None
 
 
@@ -106,19 +106,6 @@ def clustered(design: type[Hnsw], seed: int | str = 1, spread: int = 25) -> Hnsw
     for id, vector, _ in clusters(80, 6, spread=spread, seed=seed):
         index.insert(id, vector)
     return index
-
-
-@invariant("Degrees are bounded, and results are complete and never stale.")
-def minimal_index_keeps_its_invariants(rng: Random) -> str | None:
-    """Delete from and filter random points. Reachability is not guaranteed."""
-    index = clustered(Hnsw, rng.getrandbits(32))
-    query = (rng.uniform(-100, 100), rng.uniform(-100, 100))
-    matching = set(rng.sample(range(80), rng.randrange(80)))
-    return (
-        DegreeIsBounded(index)
-        or NoStaleResults(index, rng.randrange(80))
-        or FilteredSearchIsComplete(index, query, rng.randint(1, 10), matching)
-    )
 
 
 SHOWN = (

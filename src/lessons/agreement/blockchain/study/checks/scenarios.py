@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping
 
 from lessons.agreement.blockchain import ChainRules, Miner
-from lessons.agreement.blockchain.study import minimal_scenarios
+from lessons.agreement.blockchain.study import minimal_checks
 from lessons.agreement.blockchain.study.checks.invariants import (
     CHAIN,
     Agreement,
@@ -118,7 +118,9 @@ SWEEPS = {
         work=confirms_a_payment,
         aimed=True,
     ),
-    "minimal": minimal_scenarios.MINIMAL_SWEEP,
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
+    "forks": minimal_checks.FORK_SWEEP,
+    "forgeries": minimal_checks.FORGERY_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 150}
+LISTING_SWEEPS = {"minimal": 30, "forks": 20, "forgeries": 120}

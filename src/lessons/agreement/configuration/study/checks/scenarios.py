@@ -10,7 +10,7 @@ from random import Random
 from lessons.agreement.configuration.errors import ConfigError
 from lessons.agreement.configuration.messages import ConfigItem
 from lessons.agreement.configuration.service import ConfigServer
-from lessons.agreement.configuration.study import minimal_scenarios
+from lessons.agreement.configuration.study import minimal_checks
 from lessons.agreement.configuration.study.checks.invariants import INVARIANTS, settled
 from lessons.agreement.configuration.study.checks.random_inputs import INPUT_SWEEP
 from lessons.agreement.configuration.study.checks.workload import (
@@ -186,14 +186,7 @@ def lagging_store(seed: int) -> Simulation:
 
 SWEEPS = {
     "service": Sweep(trial, TRIAL, settled, name="service", aimed=True),
-    "minimal": Sweep(
-        minimal_scenarios.random_faults,
-        4.0,
-        minimal_scenarios.Converges,
-        name="minimal",
-        aimed=True,
-        work=Changes("running"),
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "tenants": Sweep(
         tenants, TRIAL + 0.5, name="tenants", aimed=True, work=Changes("received")
     ),
@@ -207,5 +200,6 @@ SWEEPS = {
         aimed=True,
         work=Changes("received"),
     ),
+    "calm": minimal_checks.CALM_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 120}
+LISTING_SWEEPS = {"minimal": 60, "calm": 5}

@@ -7,7 +7,7 @@ from random import Random
 from typing import Any
 
 from lessons.agreement.coordination.server import TreeServer
-from lessons.agreement.coordination.study import minimal_scenarios
+from lessons.agreement.coordination.study import minimal_checks, minimal_scenarios
 from lessons.agreement.coordination.study.checks.barriers import (
     passed_together,
     workers,
@@ -138,5 +138,14 @@ SWEEPS = {
         work=Changes("wrote"),
     ),
     "minimal_election": minimal_scenarios.ELECTION_SWEEP,
+    "minimal_browsing": minimal_checks.BROWSING_SWEEP,
+    "minimal_updates": minimal_checks.UPDATE_SWEEP,
+    "minimal_tree": minimal_checks.TREE_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 50, "minimal_election": 30}
+LISTING_SWEEPS = {
+    "minimal": 15,
+    "minimal_election": 25,
+    "minimal_browsing": 20,
+    "minimal_updates": 5,
+    "minimal_tree": 60,
+}

@@ -31,7 +31,7 @@ from lessons.agreement.multi_region.study.checks.workload import (
 from lessons.agreement.multi_region.study.datacenters import globe
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Sweep, variant, with_mixin
+from lessons.check import Succeeds, Sweep, variant, with_mixin
 from lessons.sim import DiskModel, Link, Nemesis, Simulation, Uniform, script
 
 REGIONS = ("east", "west", "europe")
@@ -253,11 +253,23 @@ SWEEPS = {
         12.0,
         (*minimal_scenarios.SESSION_CHECKS, WritesResume),
         aimed=True,
+        asynchronous=True,
     ),
     "inputs": INPUT_SWEEP,
     "outages": Sweep(overlapping_outages, 13.0, (converges, WritesResume)),
     "lagging": Sweep(
         lagging_follower, 14.0, (invariants.LossBoundedByLag, WritesResume)
     ),
+    "failovers": Sweep(
+        minimal_scenarios.failovers,
+        12.5,
+        (*minimal_scenarios.SESSION_CHECKS, WritesResume),
+    ),
+    "wrong_clocks": Sweep(
+        minimal_scenarios.wrong_clocks,
+        12.5,
+        minimal_scenarios.SESSION_CHECKS,
+        work=Succeeds("write"),
+    ),
 }
-LISTING_SWEEPS = {"minimal": 90}
+LISTING_SWEEPS = {"minimal": 15, "failovers": 40, "wrong_clocks": 25}

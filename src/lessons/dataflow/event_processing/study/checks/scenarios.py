@@ -16,7 +16,7 @@ from lessons.dataflow.event_processing import (
     filtered,
     transformed,
 )
-from lessons.dataflow.event_processing.study import minimal_scenarios
+from lessons.dataflow.event_processing.study import minimal_checks
 from lessons.dataflow.event_processing.study.checks import upgrade
 from lessons.dataflow.event_processing.study.checks.invariants import (
     AcceptedEventsAreDelivered,
@@ -183,18 +183,12 @@ def random_stop(seed: int) -> Simulation:
 
 SWEEPS = {
     "shop": Sweep(trial, until=1.0, final_checks=PipelineRecovers, aimed=True),
-    "minimal": Sweep(
-        minimal_scenarios.lossy_pipeline,
-        until=1.0,
-        final_checks=(
-            minimal_scenarios.drains,
-            minimal_scenarios.SourceAccountsForEvents,
-        ),
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "live_update": Sweep(
         live_update, until=2.0, final_checks=upgrade.UpdateLosesNoEvents, aimed=True
     ),
     "inputs": INPUT_SWEEP,
     "stop": Sweep(random_stop, 2.0, PipelineRecovers, work=Changes("stopped")),
+    "minimal_queues": minimal_checks.QUEUE_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 400}
+LISTING_SWEEPS = {"minimal": 120, "minimal_queues": 100}

@@ -262,5 +262,7 @@ SWEEPS = {
     ),
     "minimal": minimal_scenarios.SWEEP,
     "inputs": INPUT_SWEEP,
+    "sharded": minimal_scenarios.SHARDED_SWEEP,
+    "line": minimal_scenarios.LINE_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 300}
+LISTING_SWEEPS = {"minimal": 100, "sharded": 50, "line": 10}

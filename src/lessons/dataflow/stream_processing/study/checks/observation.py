@@ -43,7 +43,7 @@ class JobState:
     #: The length of a window, in milliseconds.
     window = minimal.WINDOW
     #: The simulated time until which to wait for missing results.
-    deadline = 0.0
+    deadline = 20.0
 
     def __init__(self, world: World) -> None:
         self.machines = world.machines
@@ -180,7 +180,9 @@ class MinimalJob(JobState):
         self.checked = sink.completed
         saved = dict(sink.latest.snapshots)
         counts = [count for snapshot in saved.values() for count in snapshot.counts]
-        offsets = [saved[name].offset for name in minimal.SOURCES]
+        offsets = [
+            saved.get(name, minimal.Snapshot()).offset for name in minimal.SOURCES
+        ]
         return offsets, self.total([*counts, *sink.latest.output])
 
     def watermarks(self, state: State) -> Iterator[tuple[str, Hashable, int]]:
@@ -193,7 +195,6 @@ class PlatformJob(JobState):
     """Alice's job on the full platform. A click's id is its phone and its number."""
 
     window = workload.WINDOW
-    deadline = 20.0
     checked: object = None
 
     def logs(self) -> list[list[InputRecord]]:

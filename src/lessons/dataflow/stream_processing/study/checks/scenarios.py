@@ -289,7 +289,9 @@ SWEEPS = {
         aimed=True,
     ),
     "file_source": Sweep(file_source, TRIAL, AllResultsArrive, aimed=True),
-    "minimal": Sweep(minimal_scenarios.faulty, 5.0, AllResultsArrive, aimed=True),
+    "minimal": Sweep(
+        minimal_scenarios.faulty, 4.0, AllResultsArrive, aimed=True, asynchronous=True
+    ),
     "resubmitted": Sweep(resubmitted, TRIAL, AllResultsArrive),
     "idle_phone": Sweep(random_silence, 4.5, WindowsClose),
 }

@@ -18,6 +18,7 @@ from lessons.operations.autoscaling import (
     ThresholdSteps,
     UsageTarget,
 )
+from lessons.operations.autoscaling.study import minimal_checks
 from lessons.operations.autoscaling.study.checks import invariants, workload
 from lessons.operations.autoscaling.study.checks.invariants import (
     CPU,
@@ -305,5 +306,6 @@ SWEEPS = {
         name="unlimited",
         work=Delivers("SetReplicas"),
     ),
+    "metrics": minimal_checks.METRICS_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 130, "surge": 30}
+LISTING_SWEEPS = {"minimal": 60, "surge": 15, "metrics": 400}

@@ -7,6 +7,7 @@ from typing import Any
 
 from lessons.check import Changes, Sweep, variant, with_mixin
 from lessons.operations.delayed_tasks import DelayQueue, TaskStore
+from lessons.operations.delayed_tasks.study import minimal_checks
 from lessons.operations.delayed_tasks.study.checks.invariants import (
     INVARIANTS,
     EveryTaskCompletes,
@@ -20,12 +21,6 @@ from lessons.operations.delayed_tasks.study.checks.workload import (
     InvoiceShop,
     Mailbox,
     Mailer,
-)
-from lessons.operations.delayed_tasks.study.minimal_scenarios import (
-    NoExtraInvoices,
-    chaos,
-    delivered_once,
-    long_stalls,
 )
 from lessons.sim import (
     Constant,
@@ -139,19 +134,11 @@ SWEEPS = {
     "invoices": Sweep(
         trial, TRIAL + 2.0, all_done, name="invoices", aimed=True, work=Changes("got")
     ),
-    "minimal": Sweep(
-        chaos,
-        TRIAL + 2.0,
-        (all_done, NoExtraInvoices, delivered_once),
-        name="minimal",
-        aimed=True,
-        work=Changes("got"),
-    ),
-    "stalls": Sweep(
-        long_stalls, 20.0, ExpiredLeaseIsReleased, work=Changes("got"), aimed=True
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
+    "stalls": minimal_checks.STALL_SWEEP,
     "dying_workers": Sweep(
         dying_workers, TRIAL + 20.0, ExpiredLeaseIsReleased, work=Changes("accepted")
     ),
+    "calm": minimal_checks.CALM_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 90, "stalls": 35}
+LISTING_SWEEPS = {"minimal": 70, "stalls": 40, "calm": 15}

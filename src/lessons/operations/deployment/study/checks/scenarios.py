@@ -217,11 +217,11 @@ SWEEPS = {
     "rollouts": Sweep(trial, TRIAL + 0.5, settles, name="rollouts", aimed=True),
     "minimal": Sweep(
         minimal_scenarios.with_controller_faults,
-        3.5 * minimal_scenarios.BOOT,
-        minimal_scenarios.converges,
+        5 * minimal_scenarios.BOOT + 0.5,
+        minimal_scenarios.RolloutConverges,
         name="minimal",
         aimed=True,
     ),
     "busy": Sweep(busy_rollout, TRIAL + 1.2, settles, name="busy"),
 }
-LISTING_SWEEPS = {"minimal": 130}
+LISTING_SWEEPS = {"minimal": 70}

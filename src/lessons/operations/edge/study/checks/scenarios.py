@@ -6,6 +6,7 @@ from typing import Any
 
 from lessons.check import Sweep, variant
 from lessons.operations.edge import CloudBroker, EdgeGateway, MqttClient, MqttSession
+from lessons.operations.edge.study import minimal_scenarios
 from lessons.operations.edge.study.checks.invariants import (
     INVARIANTS,
     AllReadingsDelivered,
@@ -26,7 +27,6 @@ from lessons.operations.edge.study.checks.workload import (
     WatchedCloud,
     WatchedGateway,
 )
-from lessons.operations.edge.study.minimal_scenarios import unreliable_link
 from lessons.sim import (
     Constant,
     DiskModel,
@@ -138,13 +138,14 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": Sweep(
-        unreliable_link,
-        FAULT_PERIOD + 0.5,
-        check_convergence,
+        minimal_scenarios.unreliable_link,
+        4.1,
+        (minimal_scenarios.AllReadingsDelivered, minimal_scenarios.ShadowConverges),
         name="minimal",
         aimed=True,
+        asynchronous=True,
     ),
     "webhooks": WEBHOOK_SWEEP,
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 300}
+LISTING_SWEEPS = {"minimal": 170}

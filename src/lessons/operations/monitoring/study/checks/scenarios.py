@@ -18,7 +18,7 @@ from lessons.operations.monitoring import (
     RuleEngine,
 )
 from lessons.operations.monitoring.alerting.dispatch import AlertManagerOptions
-from lessons.operations.monitoring.study import minimal_scenarios
+from lessons.operations.monitoring.study import minimal_checks
 from lessons.operations.monitoring.study.checks.dashboard_viewer import (
     VIEWER,
     DashboardChangesAreDurable,
@@ -30,7 +30,6 @@ from lessons.operations.monitoring.study.checks.invariants import (
     INVARIANTS,
     FiringAlertIsNotified,
     NoResolvedAlertReturns,
-    ResolutionFollowsAlert,
     ResolutionIsNotified,
     ScrapedValuesWereServed,
 )
@@ -225,13 +224,7 @@ SWEEPS = {
         {"faults": False},
         name="no_faults",
     ),
-    "minimal": Sweep(
-        minimal_scenarios.with_faults,
-        480,
-        (ResolutionFollowsAlert, eventually_notified),
-        name="minimal",
-        aimed=True,
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "dashboards": Sweep(
         dashboards,
         FAULT_PERIOD + 60,
@@ -245,5 +238,6 @@ SWEEPS = {
         name="single",
         aimed=True,
     ),
+    "minimal_calm": minimal_checks.CALM_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 70}
+LISTING_SWEEPS = {"minimal": 60, "minimal_calm": 20}

@@ -25,7 +25,7 @@ from lessons.operations.scheduler.planner import (
     FairPlanner,
     SchedulerConfig,
 )
-from lessons.operations.scheduler.study import minimal_scenarios
+from lessons.operations.scheduler.study import minimal_checks
 from lessons.operations.scheduler.study.checks.external import (
     BILLING,
     EXTERNAL,
@@ -290,21 +290,15 @@ SWEEPS = {
     "jobs": Sweep(
         trial, TRIAL, (all_ended, CreatedJobsSurvive), name="jobs", aimed=True
     ),
-    "minimal": Sweep(
-        minimal_scenarios.random_faults,
-        3.0,
-        (minimal_scenarios.finishes, minimal_scenarios.runs_a_new_task),
-        aimed=True,
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "shares": Sweep(competing_users, 2.0, work=Changes("running")),
     "sizes": Sweep(mixed_jobs, 4.0, AllTasksFinish, work=Changes("running")),
     "priorities": Sweep(
         mixed_priorities, 3.0, (AllTasksFinish, HigherPriorityStartsFirst)
     ),
-    "minimal_shares": Sweep(
-        minimal_scenarios.random_demands, 4.0, AllTasksFinish, work=Changes("accepted")
-    ),
+    "minimal_shares": minimal_checks.SHARE_SWEEP,
     "inputs": INPUT_SWEEP,
     "outage": Sweep(random_outage, 1.0, ScheduleResumes),
+    "minimal_priorities": minimal_checks.PRIORITY_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 65, "minimal_shares": 30}
+LISTING_SWEEPS = {"minimal": 70, "minimal_shares": 30, "minimal_priorities": 50}

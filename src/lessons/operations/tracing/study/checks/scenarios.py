@@ -18,7 +18,7 @@ from lessons.operations.tracing import (
     TracerOptions,
 )
 from lessons.operations.tracing.collector import WEEK
-from lessons.operations.tracing.study import minimal_scenarios
+from lessons.operations.tracing.study import minimal_checks, minimal_scenarios
 from lessons.operations.tracing.study.checks.invariants import (
     AcknowledgedSpansAreStored,
     ConsistentSampling,
@@ -226,6 +226,7 @@ SWEEPS = {
         minimal_scenarios.FINAL_CHECKS,
         aimed=True,
         work=Delivers("Ack"),
+        asynchronous=True,
     ),
     "collector": Sweep(
         failing_collector,
@@ -241,8 +242,20 @@ SWEEPS = {
     "minimal_burst": Sweep(
         minimal_burst, 1.5, minimal_scenarios.FINAL_CHECKS, work=Delivers("Ack")
     ),
+    "minimal_outage": Sweep(
+        minimal_scenarios.unreachable_collector,
+        7.0,
+        (ExportNeverBlocks, *minimal_scenarios.FINAL_CHECKS),
+        work=Delivers("Ack"),
+    ),
+    "minimal_traces": minimal_checks.TRACE_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 110, "minimal_burst": 50}
+LISTING_SWEEPS = {
+    "minimal": 60,
+    "minimal_burst": 8,
+    "minimal_outage": 25,
+    "minimal_traces": 100,
+}
 
 
 def make_spans(*rows: Sequence[Any]) -> list[SpanRecord]:

@@ -19,6 +19,7 @@ from lessons.operations.workflow import (
     WorkflowTask,
 )
 from lessons.operations.workflow.history import Events
+from lessons.operations.workflow.study import minimal_checks
 from lessons.operations.workflow.study.checks.invariants import (
     DURABLE,
     OnlyEndedWorkflowsExpire,
@@ -33,9 +34,10 @@ from lessons.operations.workflow.study.checks.workload import (
     WorkflowUser,
 )
 from lessons.operations.workflow.study.minimal_scenarios import (
+    BlockedOrdersResume,
     CompletedOrderIsPaid,
+    OrderCompletes,
     busy_shop,
-    order_completes,
     random_deployment,
 )
 from lessons.operations.workflow.study.programs import DIAMOND, collector, interpret
@@ -251,12 +253,16 @@ SWEEPS = {
     "minimal": Sweep(
         busy_shop,
         TRIAL,
-        (order_completes, CompletedOrderIsPaid),
+        (OrderCompletes, CompletedOrderIsPaid),
         name="minimal",
         aimed=True,
+        asynchronous=True,
     ),
     "fan_out": Sweep(fan_out, 4.0, work=Changes("state")),
-    "deployment": Sweep(random_deployment, 8.0, work=Changes("cursor")),
+    "deployment": Sweep(
+        random_deployment, 8.0, BlockedOrdersResume, work=Changes("cursor")
+    ),
     "inputs": input_sweep(only_the_same_code_replays),
+    "orders": minimal_checks.ORDERS_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 120, "deployment": 50}
+LISTING_SWEEPS = {"minimal": 30, "deployment": 20, "orders": 40}

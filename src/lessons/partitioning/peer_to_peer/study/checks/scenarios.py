@@ -6,9 +6,9 @@ from collections.abc import Sequence
 from dataclasses import replace
 from typing import Any
 
-from lessons.check import Delivers, NotChecked, Sweep, invariant, with_mixin
+from lessons.check import Delivers, Sweep, with_mixin
 from lessons.partitioning.peer_to_peer import Peer, PeerOptions, id_of, nearest
-from lessons.partitioning.peer_to_peer.study import minimal_scenarios
+from lessons.partitioning.peer_to_peer.study import minimal_checks, minimal_scenarios
 from lessons.partitioning.peer_to_peer.study.checks.common import (
     STEADY,
     UNEVEN,
@@ -20,7 +20,6 @@ from lessons.partitioning.peer_to_peer.study.checks.invariants import (
     FindsClosest,
     TtlRespected,
     ValueAvailable,
-    members,
 )
 from lessons.partitioning.peer_to_peer.study.checks.workload import (
     EphemeralPort,
@@ -28,7 +27,6 @@ from lessons.partitioning.peer_to_peer.study.checks.workload import (
     WatchedPeer,
 )
 from lessons.sim import Link, LogNormal, Nemesis, Simulation
-from lessons.sim.invariants import Verdict
 
 #: These names have IDs with distinct 4-bit prefixes, which keeps their tree shallow.
 PEOPLE = (
@@ -163,12 +161,6 @@ def turnover(seed: int) -> Simulation:
     return sim
 
 
-@invariant("With complete routing tables, a lookup returns the k closest other peers.")
-def LookupsAreExact(sim: Simulation) -> Verdict:
-    """``FindsClosest`` is a safety property if the tables need no time to converge."""
-    return FindsClosest(sim) if members(sim) else NotChecked("no peer is online")
-
-
 SWEEPS = {
     "joins": Sweep(joins, 8.0, FindsClosest, name="joins"),
     "churn": Sweep(
@@ -188,8 +180,7 @@ SWEEPS = {
     ),
     "turnover": Sweep(turnover, 55.0, ValueAvailable, name="turnover"),
     "minimal": Sweep(minimal_scenarios.turnover, 3.5, ValueAvailable, name="minimal"),
-    "minimal_lookups": Sweep(
-        minimal_scenarios.converged, 0.1, LookupsAreExact, name="minimal_lookups"
-    ),
+    "minimal_lookups": minimal_checks.LOOKUP_SWEEP,
+    "minimal_joins": minimal_checks.JOIN_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 100, "minimal_lookups": 100}
+LISTING_SWEEPS = {"minimal": 30, "minimal_lookups": 60, "minimal_joins": 12}

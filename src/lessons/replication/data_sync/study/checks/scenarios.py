@@ -14,6 +14,7 @@ from lessons.replication.data_sync import (
     SyncStore,
     last_writer_wins,
 )
+from lessons.replication.data_sync.study import minimal_checks
 from lessons.replication.data_sync.study.checks.invariants import (
     CheckpointIsSafe,
     Convergence,
@@ -26,10 +27,6 @@ from lessons.replication.data_sync.study.checks.workload import (
     Editors,
     UserDevice,
     user_device,
-)
-from lessons.replication.data_sync.study.minimal_scenarios import (
-    all_devices_agree,
-    busy_devices,
 )
 from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform
 
@@ -223,9 +220,7 @@ SWEEPS = {
         aimed=True,
         work=Succeeds("edit"),
     ),
-    "minimal": Sweep(
-        busy_devices, until=5.4, final_checks=(all_devices_agree,), aimed=True
-    ),
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "limits": Sweep(
         crowded,
         until=2.5,
@@ -241,4 +236,4 @@ SWEEPS = {
         resolved_conflicts, 4.0, (Convergence, Quiescence), work=Delivers("VersionList")
     ),
 }
-LISTING_SWEEPS = {"minimal": 100}
+LISTING_SWEEPS = {"minimal": 80}

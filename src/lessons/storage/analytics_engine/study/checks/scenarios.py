@@ -166,4 +166,4 @@ SWEEPS = {
     "queue": Sweep(busy_queue, 10.0, AllQueriesAnswered),
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 400}
+LISTING_SWEEPS = {"minimal": 200}

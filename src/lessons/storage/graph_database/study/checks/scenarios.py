@@ -6,7 +6,7 @@ from lessons.check import Delivers, Succeeds, Sweep
 from lessons.check.counterexamples import with_mixin
 from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform
 from lessons.storage import graph_database as g
-from lessons.storage.graph_database.study import minimal_scenarios
+from lessons.storage.graph_database.study import minimal_checks, minimal_scenarios
 from lessons.storage.graph_database.study.checks.invariants import (
     FINAL_CHECKS,
     DatesAreFound,
@@ -147,11 +147,23 @@ SWEEPS = {
         ranking_with_faults, until=5.0, final_checks=RecoveryPreservesValues, aimed=True
     ),
     "minimal": Sweep(
-        minimal_scenarios.busy_cluster, until=2.0, aimed=True, work=Delivers("Records")
+        minimal_scenarios.busy_cluster,
+        2.0,
+        minimal_checks.TraversalsResume,
+        aimed=True,
+        work=Delivers("Records"),
+        asynchronous=True,
     ),
     "minimal_ranks": Sweep(
-        minimal_scenarios.random_ranking, 2.0, minimal_scenarios.RANK_CHECKS
+        minimal_scenarios.random_ranking, 3600.0, minimal_scenarios.RANK_CHECKS
     ),
     "inputs": INPUT_SWEEP,
+    "minimal_halting": minimal_checks.HALTING_SWEEP,
+    "minimal_graphs": minimal_checks.GRAPH_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 150, "minimal_ranks": 200}
+LISTING_SWEEPS = {
+    "minimal": 80,
+    "minimal_ranks": 120,
+    "minimal_halting": 50,
+    "minimal_graphs": 200,
+}

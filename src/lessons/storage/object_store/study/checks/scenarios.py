@@ -24,6 +24,7 @@ from lessons.storage.object_store import (
     ObjectSettings,
     RepairService,
 )
+from lessons.storage.object_store.study import minimal_checks
 from lessons.storage.object_store.study.checks.invariants import (
     FINAL_CHECKS,
     INVARIANTS,
@@ -48,7 +49,7 @@ from lessons.storage.object_store.study.checks.workload import (
     FaultyStorageNode,
     ObjectUser,
 )
-from lessons.storage.object_store.study.minimal_scenarios import SWEEP
+from lessons.storage.object_store.study.minimal_scenarios import CONTENTION_SWEEP, SWEEP
 from lessons.storage.object_store.study.view import WatchedDisk, WatchedMetadata
 
 STEADY = Link(Constant(0.005))
@@ -261,5 +262,13 @@ SWEEPS = {
         aimed=True,
         work=Succeeds("put"),
     ),
+    "minimal_keys": minimal_checks.KEY_SWEEP,
+    "minimal_code": minimal_checks.CODE_SWEEP,
+    "minimal_races": CONTENTION_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 50}
+LISTING_SWEEPS = {
+    "minimal": 45,
+    "minimal_races": 15,
+    "minimal_keys": 15,
+    "minimal_code": 60,
+}

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from lessons.check import input_sweep, invariant
+from lessons.check import input_sweep
 from lessons.check.check_result import CheckResult
 from lessons.storage.search.query.scatter_gather import ScatterGather
 from lessons.storage.search.study.checks.invariants import (
@@ -12,7 +12,6 @@ from lessons.storage.search.study.checks.invariants import (
     PagesMatchRanking,
     ScoresIndependentOfSharding,
 )
-from lessons.storage.search.study.minimal_checks import random_run
 
 WORDS = ("red", "fox", "snow", "hen")
 
@@ -39,11 +38,4 @@ def facet_errors_are_bounded(rng: Random) -> CheckResult:
     return FacetErrorBounded(ScatterGather, shards, rng.randint(1, 2))
 
 
-@invariant("A search gives the same hits as a fresh index of the visible documents.")
-def minimal_matches_a_fresh_index(rng: Random) -> CheckResult:
-    """Write, refresh, merge and crash the minimal engine at random."""
-    return random_run(rng.getrandbits(32)) or None
-
-
-MINIMAL_SWEEP = input_sweep(minimal_matches_a_fresh_index)
 INPUT_SWEEP = input_sweep(sharding_preserves_the_ranking, facet_errors_are_bounded)

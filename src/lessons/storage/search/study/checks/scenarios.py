@@ -24,6 +24,7 @@ from lessons.storage.search import (
     search,
 )
 from lessons.storage.search.query.scatter_gather import ScatterGather
+from lessons.storage.search.study import minimal_checks
 from lessons.storage.search.study.checks.invariants import (
     AcknowledgedWritesVisible,
     DeletesAreFinal,
@@ -37,7 +38,7 @@ from lessons.storage.search.study.checks.nodes import (
     SearchingClient,
     WritingClient,
 )
-from lessons.storage.search.study.checks.random_inputs import INPUT_SWEEP, MINIMAL_SWEEP
+from lessons.storage.search.study.checks.random_inputs import INPUT_SWEEP
 from lessons.storage.search.study.checks.workload import WorkloadClient
 from lessons.storage.search.study.experiments import ranking
 
@@ -240,7 +241,7 @@ SWEEPS = {
     "index": Sweep(one_index, 1.0, intact, name="index"),
     "replicas": Sweep(replicas, FAULT_PERIOD + 0.5, heals, name="replicas", aimed=True),
     "reordered": Sweep(reordered_writes, 3.0, intact, name="reordered"),
-    "minimal": MINIMAL_SWEEP,
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 120}
+LISTING_SWEEPS = {"minimal": 50}

@@ -29,9 +29,6 @@ from lessons.storage.spatial_database.study.checks.invariants import (
 )
 from lessons.storage.spatial_database.study.experiments import point, table_of
 from lessons.storage.spatial_database.study.minimal_checks import CHECKS
-from lessons.storage.spatial_database.study.minimal_designs import (
-    minimal_tree_misses_no_row,
-)
 
 
 def _position(rng: Random) -> Position:
@@ -94,4 +91,4 @@ GEOMETRY_SWEEP = input_sweep(
     thin_triangles_have_one_orientation, grid_points_are_located
 )
 INPUT_SWEEP = input_sweep(indexes_miss_no_row, trees_stay_tight_and_balanced)
-MINIMAL_SWEEP = input_sweep(minimal_tree_misses_no_row, *CHECKS)
+MINIMAL_SWEEP = input_sweep(*CHECKS)

@@ -131,4 +131,4 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "geometry": GEOMETRY_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 300}
+LISTING_SWEEPS = {"minimal": 200}

@@ -2,17 +2,15 @@
 
 from __future__ import annotations
 
-from itertools import accumulate, combinations, pairwise
+from itertools import combinations, pairwise
 from random import Random
 
-from lessons.check import input_sweep, invariant
+from lessons.check import input_sweep
 from lessons.check.check_result import CheckResult
-from lessons.minimal.time_series import XorCodec, series_key
 from lessons.storage.time_series import XorChunk
 from lessons.storage.time_series.engine.rollups import Rollup
 from lessons.storage.time_series.model.labels import key_of
 from lessons.storage.time_series.model.samples import partition
-from lessons.storage.time_series.study import minimal_designs
 from lessons.storage.time_series.study.checks.invariants import (
     LosslessEncoding,
     RollupMatchesSamples,
@@ -44,21 +42,6 @@ def blocks_contain_their_timestamps(rng: Random) -> CheckResult:
     return TimestampInBlockRange(partition, time, rng.randint(1, 10**7))
 
 
-@invariant("Every value is decoded to exactly the bits that were encoded.")
-def minimal_encoding_is_lossless(rng: Random) -> CheckResult:
-    """Encode a random walk whose steps are of any magnitude."""
-    steps = [rng.uniform(-2, 2) * 10.0 ** rng.randint(-17, 3) for _ in range(10)]
-    return minimal_designs.LosslessEncoding(XorCodec, list(accumulate(steps)))
-
-
-@invariant("Different labels have different keys.")
-def minimal_keys_are_unique(rng: Random) -> CheckResult:
-    """Use names and values from a small alphabet that includes punctuation."""
-    words = ["".join(rng.choices('ab,"', k=rng.randint(1, 2))) for _ in range(30)]
-    series = [{name: value} for name, value in pairwise(words)]
-    return minimal_designs.UniqueSeriesKeys(series_key, series)
-
-
 def keys_are_unique(rng: Random) -> CheckResult:
     """Use names and values from a small alphabet, so that their letters coincide."""
     words = ["".join(rng.choices("ab", k=rng.randint(1, 2))) for _ in range(12)]
@@ -67,7 +50,6 @@ def keys_are_unique(rng: Random) -> CheckResult:
     return filter(None, problems)
 
 
-MINIMAL_SWEEP = input_sweep(minimal_encoding_is_lossless, minimal_keys_are_unique)
 INPUT_SWEEP = input_sweep(
     encoding_is_lossless,
     rollups_match_their_samples,

@@ -16,6 +16,7 @@ from lessons.sim import (
     script,
 )
 from lessons.storage.time_series import SeriesOptions, SeriesServer, SeriesStore
+from lessons.storage.time_series.study import minimal_checks
 from lessons.storage.time_series.study.checks.invariants import (
     AcknowledgedSamplesSurvive,
     ReplicasConverge,
@@ -23,7 +24,6 @@ from lessons.storage.time_series.study.checks.invariants import (
 )
 from lessons.storage.time_series.study.checks.random_inputs import (
     INPUT_SWEEP,
-    MINIMAL_SWEEP,
 )
 from lessons.storage.time_series.study.checks.windows import RETENTION, AggregatingHost
 from lessons.storage.time_series.study.checks.workload import ReportingHost
@@ -150,7 +150,7 @@ SWEEPS = {
         aimed=True,
         work=Delivers("SamplesFound"),
     ),
-    "minimal": MINIMAL_SWEEP,
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 2000}
+LISTING_SWEEPS = {"minimal": 500}

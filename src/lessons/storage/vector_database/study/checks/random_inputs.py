@@ -25,9 +25,6 @@ from lessons.storage.vector_database.study.experiments import (
     held_out,
     indexed,
 )
-from lessons.storage.vector_database.study.minimal_designs import (
-    minimal_index_keeps_its_invariants,
-)
 
 
 def recall_meets_its_target(rng: Random) -> CheckResult:
@@ -72,4 +69,3 @@ def graph_searches_are_complete(rng: Random) -> CheckResult:
 
 GRAPH_SWEEP = input_sweep(graph_searches_are_complete)
 INPUT_SWEEP = input_sweep(exact_search_is_correct, recall_meets_its_target)
-MINIMAL_SWEEP = input_sweep(minimal_index_keeps_its_invariants)

@@ -22,6 +22,7 @@ from lessons.sim import (
 )
 from lessons.storage.vector_database import VectorClient, VectorIndexSpec, VectorServer
 from lessons.storage.vector_database.model import KINDS
+from lessons.storage.vector_database.study import minimal_checks
 from lessons.storage.vector_database.study.checks.invariants import (
     MatchesSingleNode,
     NoStaleResults,
@@ -29,7 +30,6 @@ from lessons.storage.vector_database.study.checks.invariants import (
 from lessons.storage.vector_database.study.checks.random_inputs import (
     GRAPH_SWEEP,
     INPUT_SWEEP,
-    MINIMAL_SWEEP,
 )
 from lessons.storage.vector_database.study.checks.workload import WorkloadClient
 
@@ -111,8 +111,9 @@ SWEEPS = {
         (AllShardsRecover, NoStaleResults, MatchesSingleNode),
         aimed=True,
     ),
-    "minimal": MINIMAL_SWEEP,
+    "minimal": minimal_checks.MINIMAL_SWEEP,
     "inputs": INPUT_SWEEP,
     "graphs": GRAPH_SWEEP,
+    "minimal_recall": minimal_checks.RECALL_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 500}
+LISTING_SWEEPS = {"minimal": 400, "minimal_recall": 5}

@@ -1,0 +1,196 @@
+"""Random rollouts of the minimal service, judged by what the server has said."""
+
+from __future__ import annotations
+
+from collections import defaultdict
+from collections.abc import Iterator
+from contextlib import suppress
+from itertools import product
+from random import Random
+from typing import ClassVar, cast
+
+from lessons.agreement.configuration.study.checks.invariants import (
+    BoundedBlastRadius,
+    NoCrashLoop,
+)
+from lessons.agreement.configuration.study.minimal_scenarios import (
+    SERVER,
+    Converges,
+    FleetProxy,
+    Operator,
+    WatchedServer,
+    fleet,
+    proxy_names,
+)
+from lessons.check import Changes, Sweep, invariant, log_uniform, variant
+from lessons.minimal.configuration import (
+    POLL_INTERVAL,
+    RESTART_DELAY,
+    TRIAL_TIME,
+    Config,
+    Get,
+    Set,
+)
+from lessons.node import Client, TimedOut
+from lessons.sim import DiskModel, Link, Nemesis, Simulation, Uniform
+from lessons.trace import Sent
+
+FAULTS_END = 6.0  # Seconds.
+
+
+class MachineDown(BaseException):
+    """A crash that gives the agent no chance to record it."""
+
+
+class RememberedProxy(FleetProxy):
+    """A proxy whose crashes are counted outside it, so that a restart hides none."""
+
+    loads: ClassVar[dict[str, list[Config]]]  # What each proxy has loaded, in order.
+    takes_machine_down: ClassVar[bool]
+
+    def apply(self, value: int) -> None:
+        """Load ``value`` proxy rules."""
+        config = Config(self.running.version, value)
+        self.loads[self.name].append(config)
+        try:
+            super().apply(value)
+        except MemoryError:
+            self.consecutive_crashes = self.loads[self.name].count(config)
+            if self.takes_machine_down:
+                raise MachineDown from None
+            raise
+
+    def activate(self) -> None:
+        """Start again after a crash that the agent could not catch."""
+        try:
+            super().activate()
+        except MachineDown:
+            self.timer = self.after(RESTART_DELAY, self.activate)
+
+
+class Editor(Client):
+    """An operator who takes time between reading the value and changing it."""
+
+    async def ask_edit(self, rules: int, seconds: float) -> None:
+        """Publish a number of proxy rules, based on a version read ``seconds`` ago."""
+        with suppress(TimedOut):
+            latest = await self.call(SERVER, Get(), timeout=0.5)
+            await self.sleep(seconds)
+            reply = await self.call(SERVER, Set(rules, latest.version), timeout=0.5)
+            if isinstance(reply, Config):
+                self.begin("set", latest.version).ok(reply.version)
+
+
+def random_faults(seed: int) -> Simulation:
+    """Draw a fleet, its bake time, good and bad changes, and faults."""
+    rng = Random(seed)
+    sim = Simulation(
+        seed,
+        network=Link(Uniform(0.001, 0.03), loss=0.05, duplicate=0.05),
+        disk=DiskModel(keep=rng.choice((0.0, 0.5))),
+        invariants=(BoundedBlastRadius, NoCrashLoop),
+    )
+    names = proxy_names(rng.choice((1, 2, 2, 3, 3, 4, 4, 12)))
+    bake_time = (POLL_INTERVAL + TRIAL_TIME) * log_uniform(rng, 0.5, 1.7)
+    sim.add(SERVER, WatchedServer, agents=names, bake_time=bake_time)
+    proxy = variant(
+        RememberedProxy,
+        "Agent",
+        loads=defaultdict(list),
+        takes_machine_down=rng.random() < 0.3,
+    )
+    sim.add(names, proxy, server=SERVER)
+    sim.add(["alice", "bob"], Editor)
+    for _ in range(rng.randint(2, 7)):
+        change = [rng.choice((120, 130, 150, 240, 250)), log_uniform(rng, 0.02, 3.0)]
+        sim.at(rng.uniform(0, 4)).ask(rng.choice(("alice", "bob")), "edit", change)
+    faults = Nemesis(every=0.8, duration=log_uniform(rng, 0.05, 4.0))
+    sim.inject_random_faults(faults, until=FAULTS_END)
+    if rng.random() < 0.4:  # One machine restarts again and again.
+        restarts = Nemesis(("crash",), every=log_uniform(rng, 0.15, 1), duration=0.01)
+        victim = rng.choice((SERVER, rng.choice(names)))
+        sim.apply(restarts.plan(rng, [victim], rng.uniform(0, 3), FAULTS_END))
+    return sim
+
+
+def announced(sim: Simulation) -> list[Config]:
+    """Return every version that the server has sent to an operator or an agent."""
+    messages = (each.message for each in sim.trace.only(Sent))
+    return list(dict.fromkeys(each for each in messages if isinstance(each, Config)))
+
+
+@invariant("A version always identifies the same value.")
+def ImmutableVersions(sim: Simulation) -> Iterator[str]:
+    """Compare what the server has sent, and what the proxies have loaded."""
+    loads = cast(type[RememberedProxy], sim.kinds["p1"]).loads
+    values: dict[int, int] = {}
+    for configs in (announced(sim), *loads.values()):
+        for each in configs:
+            if (first := values.setdefault(each.version, each.value)) != each.value:
+                yield f"version {each.version} is both {first} and {each.value}"
+
+
+@invariant("A change is accepted only if it is based on the latest version.")
+def NoLostUpdates(sim: Simulation) -> Iterator[str]:
+    """Look for a version between the one that was read and the one that was created."""
+    for change, config in product(sim.trace.history(), announced(sim)):
+        (read,) = change.args
+        if read < config.version < change.value:
+            yield (
+                f"{change.client.title()} read version {read}, and overwrote version "
+                f"{config.version} without having seen it"
+            )
+
+
+def calm_changes(seed: int) -> Simulation:
+    """Publish one random value to a fleet that has no faults."""
+    rng = Random(seed)
+    sim = fleet(seed, proxies=rng.randint(1, 6))
+    sim.at(0.1).ask("alice", "set", [rng.choice((120, 150, 240))])
+    return sim
+
+
+def GoodValuesSpread(sim: Simulation) -> Iterator[str]:
+    """Without faults, a good value reaches every proxy, and outlasts a bad one."""
+    for rules in (160, 240):
+        sim.complete("alice", cast(Operator, sim.node("alice")).ask_set(rules))
+        if problem := Converges(sim):
+            yield problem
+        if (value := sim.state[SERVER].state.stable.value) != 160:
+            yield f"after publishing {rules}, the fleet has {value} instead of 160"
+
+
+def RolloutsEnd(sim: Simulation) -> Iterator[str]:
+    """A rollout is completed or rolled back, even if a proxy stays silent."""
+    sim.faults.crash("p1")
+    sim.complete("alice", cast(Operator, sim.node("alice")).ask_set(170))
+    if problem := Converges(sim):
+        yield problem
+    sim.faults.restart("p1")
+    if problem := Converges(sim):
+        yield problem
+
+
+def StaticStability(sim: Simulation) -> Iterator[str]:
+    """A proxy restarts with its value while the server is down."""
+    before = sim.state["p1"].running
+    sim.faults.crash(SERVER)
+    sim.faults.crash("p1", "lost")
+    sim.faults.restart("p1")
+    sim.run(sim.now + 5.0)
+    if (after := sim.state["p1"].running).value != before.value:
+        yield f"p1 has gone from {before.value} to {after.value}"
+
+
+MINIMAL_SWEEP = Sweep(
+    random_faults,
+    FAULTS_END + 1.5,
+    (ImmutableVersions, NoLostUpdates, Converges),
+    name="minimal",
+    aimed=True,
+    work=Changes("running"),
+    asynchronous=True,
+)
+CALM_SWEEP = Sweep(
+    calm_changes, 1.0, (Converges, GoodValuesSpread, RolloutsEnd, StaticStability)
+)
