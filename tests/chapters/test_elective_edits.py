@@ -12,14 +12,14 @@ EDITS = [
         "analytics_engine",
         "Coordinator",
         "after(self.timeout",
-        "after(99",
+        "after(999",
         "stalled QueryFinishes",
     ),
     (
         "graph_database",
         "Master",
         "total = 0.0",
-        "total = 0.0; await self.sleep(9)",
+        "total = 0.0; await self.sleep(9999)",
         "stalled RankingFinishes",
     ),
     (

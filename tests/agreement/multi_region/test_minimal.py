@@ -9,7 +9,7 @@ import pytest
 from lessons.agreement.multi_region.study import minimal_scenarios
 from lessons.agreement.multi_region.study.checks.naive import NoLease
 from lessons.agreement.multi_region.study.minimal_scenarios import cluster
-from lessons.check import sweep
+from lessons.check import sweep, variant
 from lessons.minimal.multi_region import (
     Granted,
     LeaseServer,
@@ -103,3 +103,12 @@ def test_the_invariants_hold_under_random_faults(seeds: range) -> None:
     assert not sweep(
         minimal_scenarios.busy_regions, seeds, until=12, final_checks=checks
     ).failures
+
+
+@pytest.mark.parametrize(("quorum", "is_lost"), [(3, True), (4, False)])
+def test_of_five_regions_a_majority_is_too_few(quorum: int, is_lost: bool) -> None:
+    sim = minimal_scenarios.five_regions(variant(Region, failover_quorum=quorum))
+    sim.at(2).partition(["east", "west", "alice"])
+    sim.apply(script("2.1 alice write; 10 heal"))
+    assert (sim.run(until=20).violation is not None) == is_lost
+    assert max(region.accepted for region in sim.state.watching("accepted")) > (2, 0)

@@ -203,14 +203,14 @@ def stale_successor(design: Any = Region) -> Simulation:
 
 
 def five_regions(design: type[Region] = Region) -> Simulation:
-    """Build five regions whose writes wait for one replica, with Alice and Carol."""
+    """Build five regions whose writes wait for one replica, and Alice in east."""
     homes = {name: name for name in FIVE_REGIONS}
-    homes |= {"leases": "europe", "alice": "east", "carol": "europe"}
+    homes |= {"leases": "europe", "alice": "east"}
     sim = Simulation(1, network=globe(homes), invariants=promised(1))
     watched = with_mixin(design, WatchedRegion)
     sim.add(FIVE_REGIONS, watched, regions=FIVE_REGIONS, sync_replicas=1, lease=4)
     sim.add("leases", WatchedLeases, lease=4)
-    sim.add(["alice", "carol"], WatchedSession, regions=FIVE_REGIONS)
+    sim.add("alice", WatchedSession, regions=FIVE_REGIONS)
     return sim
 
 

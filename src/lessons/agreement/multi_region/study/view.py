@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from typing import Any
 
-from lessons.agreement.multi_region.study.minimal_scenarios import REGIONS, lost_writes
+from lessons.agreement.multi_region.study.datacenters import PLACES
+from lessons.agreement.multi_region.study.minimal_scenarios import lost_writes
 from lessons.minimal import multi_region as minimal
 from lessons.minimal.multi_region import Entry
 from lessons.trace import Changed, Fired, Invoked, Operation, Returned, Trace
@@ -31,14 +32,23 @@ def acknowledged(moment: Moment) -> list[Entry]:
     return [op.value for op in done if op.name == "write"]
 
 
+def regions(moment: Moment) -> list[str]:
+    """Return the regions of the run, starting with east."""
+    return [name for name in PLACES if name in moment.nodes]
+
+
 def logs(moment: Moment) -> dict[str, minimal.Log]:
     """Return each region's log."""
-    return {name: moment[name].fields.get("log", ()) for name in REGIONS}
+    return {name: moment[name].fields.get("log", ()) for name in regions(moment)}
 
 
 def primaries(moment: Moment) -> list[str]:
     """Return the running regions that consider themselves primary."""
-    return [n for n in REGIONS if moment[n].up and moment[n].fields.get("is_primary")]
+    return [
+        n
+        for n in regions(moment)
+        if moment[n].up and moment[n].fields.get("is_primary")
+    ]
 
 
 def conflicts(moment: Moment) -> list[Entry]:
@@ -111,11 +121,15 @@ def draw(moment: Moment, extra: Content = None) -> Content:
         summary = Text(f"Acknowledged writes lost: {lost}", tone=tone, bold=bool(lost))
     bob = client(moment, "bob")
     carol = client(moment, "carol")
-    others = [region(moment, "west"), region(moment, "europe")]
+    boxes = [region(moment, name) for name in regions(moment)[1:]]
+    others = boxes[:2]
+    further = [Row(boxes[at : at + 2], gap=30) for at in range(2, len(boxes), 2)]
     east = [client(moment, "alice"), region(moment, "east")]
     wide = [Row([bob, Row(others, gap=64), carol, extra], gap=32), Row(east, gap=80)]
     top = Column([Row([bob, carol, extra], gap=30), Row(others, gap=30)], gap=22)
-    narrow = [top, Row(east, gap=36)]
+    narrow = [top, Row(east, gap=36), *further]
+    if further:
+        wide.append(Row(further, gap=30))
     return [Responsive(Column(wide, gap=80), Column(narrow, gap=56)), summary]
 
 

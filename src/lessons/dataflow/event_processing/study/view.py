@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from itertools import pairwise
 from typing import Any
 
 from lessons.dataflow.event_processing.study.checks.workload import (
@@ -120,7 +121,7 @@ def slots(events: tuple[int, ...], capacity: int) -> Row:
 
 
 def draw_pipeline(moment: Moment) -> Content:
-    """Draw the three stages of the minimal pipeline."""
+    """Draw the stages of the minimal pipeline."""
     is_stuck = moment.violates("AcceptedEventsAreDelivered")
     boxes = []
     for node in moment.servers:
@@ -142,8 +143,7 @@ def draw_pipeline(moment: Moment) -> Content:
         boxes.append(Box(node.name.title(), content, node=node.name))
     return [
         Responsive(Row(boxes, gap=120), Column(boxes, gap=50)),
-        Arrow("source", "transform", tone="muted"),
-        Arrow("transform", "archive", tone="muted"),
+        *(Arrow(a.name, b.name, tone="muted") for a, b in pairwise(moment.servers)),
     ]
 
 

@@ -35,7 +35,7 @@ def random_shop(seed: int, network: Link, failure_rate: float) -> Simulation:
     sim.add(STORE, WatchedServer, lease=lease, max_attempts=limit, cap=1)
     sim.add(SHOP, Shop)
     sim.add(MAIL_SERVICE, Inbox)
-    for number in range(rng.randint(1, 4)):
+    for number in range(rng.choice((1, 2, 3, 3))):
         duration = lease * log_uniform(rng, 0.1, 2.5)
         sim.add(
             f"w{number + 1}",

@@ -104,12 +104,14 @@ def draw(moment: Moment) -> Content:
     """Draw the shop, the queue, the workers and the inbox."""
     accepted = len(moment[SHOP].fields.get("accepted", ()))
     shop = Box("Shop", f"{accepted} accepted", node=SHOP)
-    first, second = (draw_worker(moment, name) for name in ("w1", "w2"))
+    first, *others = (
+        draw_worker(moment, name) for name in moment.nodes if name.startswith("w")
+    )
     inbox = draw_inbox(moment)
-    wide = [shop, draw_queue(moment, wide=True), Row([first, inbox, second], gap=60)]
+    wide = [shop, draw_queue(moment, wide=True), Row([first, inbox, *others], gap=60)]
     narrow = [
         draw_queue(moment, wide=False),
-        Row([first, second], gap=40),
+        Row([first, *others], gap=40),
         Row([shop, inbox], gap=24),
     ]
     return Responsive(Column(wide, gap=36), Column(narrow, gap=17))

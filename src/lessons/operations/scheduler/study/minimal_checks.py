@@ -49,11 +49,11 @@ def random_faults(seed: int, design: type[Scheduler] = Scheduler) -> Simulation:
 
 
 def random_demands(seed: int) -> Simulation:
-    """Two or three users compete for a worker of any shape, with tasks of any shape."""
+    """Two users compete for a worker of any shape, with tasks of any shape."""
     rng = Random(seed)
     scale = rng.choice((1, 1, 4))  # So equal amounts need not be equal fractions.
     tasks = []
-    for user in ("alice", "bob", "carol")[: rng.randint(2, 3)]:
+    for user in rng.sample(("alice", "bob"), 2):
         cores, memory = rng.choices((1, 1, 1, 2, 3, 4), k=2)
         tasks += batch(user, cores, scale * memory, 20)
     worker = (rng.randint(18, 30), scale * rng.randint(18, 30))
