@@ -92,25 +92,25 @@ async def refuses_requests_after_a_migration(answer, server, shard, request):
 
 # Multi-region: some region becomes the primary, and acknowledges writes.
 
-minimal = stalls_in("agreement/multi_region:minimal")
+minimal = stalls_in("agreement/multi_region:failovers")
 full = stalls_in("agreement/multi_region:regions", pytest.mark.extended)
 lost_primary = stalls_in("agreement/multi_region:lagging", pytest.mark.extended)
 
 
-@minimal(multi_region.LeaseServer, "start", "WritesResume")
+@minimal(multi_region.LeaseServer, "start", "WritesResume", seed=2)
 def never_expires_a_lease_after_a_restart(start, server):
     start(server)
     if server.epoch:
         server.lease = server.expires = inf
 
 
-@minimal(multi_region.Region, "take_over", "WritesResume")
+@minimal(multi_region.Region, "take_over", "WritesResume", seed=1)
 async def takes_over_only_in_the_first_epoch(take_over, region):
     if region.lease_epoch == 1:
         await take_over(region)
 
 
-@minimal(multi_region.Region, "replicate", "WritesResume")
+@minimal(multi_region.Region, "replicate", "WritesResume", seed=1)
 async def stops_replicating_after_a_failover(replicate, region):
     if region.epoch > 1:
         raise TimedOut("replication", multi_region.TIMEOUT)

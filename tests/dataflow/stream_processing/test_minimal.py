@@ -51,7 +51,7 @@ def test_results_survive_random_crashes_and_pauses():
 @pytest.mark.parametrize("design", [naive.NeverBlocks, naive.PublishesAtOnce])
 def test_the_sweep_detects_naive_designs(design):
     assert sweep(
-        partial(minimal_scenarios.faulty, design=design), range(3), until=5.0
+        partial(minimal_scenarios.faulty, design=design), range(8), until=5.0
     ).failures
 
 

@@ -8,7 +8,8 @@ from __future__ import annotations
 from dataclasses import dataclass
 
 from lessons.sim import Simulation
-from lessons.trace import Changed, Delivered, Invoked, Returned
+from lessons.sim.state import NotChecked
+from lessons.trace import Changed, Delivered, Invoked, Returned, Sent
 
 
 @dataclass(frozen=True)
@@ -67,3 +68,15 @@ class Delivers:
         """Return a description of the failure, or None."""
         received = {type(each.message).__name__ for each in sim.trace.only(Delivered)}
         return None if self.message in received else f"no {self.message} is delivered"
+
+
+def sent(sim: Simulation, *kinds: type) -> list[Sent]:
+    """Return the sendings of these classes of message, for a final check.
+
+    If there are none, the check is reported as not checked instead of as holding.
+    """
+    events = [each for each in sim.trace.only(Sent) if isinstance(each.message, kinds)]
+    if not events:
+        names = " or ".join(kind.__name__ for kind in kinds)
+        sim.state.misses.queries.add(NotChecked(f"no {names} was sent"))
+    return events

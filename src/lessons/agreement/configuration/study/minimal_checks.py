@@ -23,6 +23,7 @@ from lessons.agreement.configuration.study.minimal_scenarios import (
     proxy_names,
 )
 from lessons.check import Changes, Sweep, invariant, log_uniform, variant
+from lessons.check.sweeps.work import sent
 from lessons.minimal.configuration import (
     POLL_INTERVAL,
     RESTART_DELAY,
@@ -33,7 +34,6 @@ from lessons.minimal.configuration import (
 )
 from lessons.node import Client, TimedOut
 from lessons.sim import DiskModel, Link, Nemesis, Simulation, Uniform
-from lessons.trace import Sent
 
 FAULTS_END = 6.0  # Seconds.
 
@@ -115,8 +115,7 @@ def random_faults(seed: int) -> Simulation:
 
 def announced(sim: Simulation) -> list[Config]:
     """Return every version that the server has sent to an operator or an agent."""
-    messages = (each.message for each in sim.trace.only(Sent))
-    return list(dict.fromkeys(each for each in messages if isinstance(each, Config)))
+    return list(dict.fromkeys(each.message for each in sent(sim, Config)))
 
 
 @invariant("A version always identifies the same value.")
@@ -133,7 +132,7 @@ def ImmutableVersions(sim: Simulation) -> Iterator[str]:
 @invariant("A change is accepted only if it is based on the latest version.")
 def NoLostUpdates(sim: Simulation) -> Iterator[str]:
     """Look for a version between the one that was read and the one that was created."""
-    for change, config in product(sim.trace.history(), announced(sim)):
+    for change, config in product(sim.history(), announced(sim)):
         (read,) = change.args
         if read < config.version < change.value:
             yield (

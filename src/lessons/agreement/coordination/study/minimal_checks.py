@@ -102,7 +102,7 @@ def TotalOrder(sim: Simulation) -> Iterator[str]:
     if not sim.state["n1"].up:
         return
     log, trees = replayed(sim)
-    for each in sim.trace.history():
+    for each in sim.history():
         path, data, _ = each.args
         zxid, result, _ = each.value
         request = f"{each.client.title()}'s {each.name} of {path} at zxid {zxid}"
@@ -123,7 +123,7 @@ def NotificationOrder(sim: Simulation) -> Iterator[str]:
         return
     _, trees = replayed(sim)
     watches: dict[tuple[str, str], tuple[str, int]] = {}
-    for each in sim.trace.history():
+    for each in sim.history():
         zxid, _, unfired = each.value
         for path in unfired:
             operation, since = watches.get((each.client, path), ("get", zxid))

@@ -345,7 +345,7 @@ def campaigns(seed: int, design: Design = minimal.acquire_leadership) -> Simulat
 @invariant("Each elected client has a higher epoch than the one before.")
 def EpochsIncrease(sim: Simulation) -> Iterator[str]:
     """Otherwise the epoch would be of no use as a fencing token."""
-    for earlier, later in pairwise(sim.trace.history()):
+    for earlier, later in pairwise(sim.history()):
         if later.value <= earlier.value:
             yield f"epoch {later.value} follows epoch {earlier.value}"
 

@@ -279,7 +279,7 @@ def SessionsAreKept(sim: Simulation) -> Iterator[str]:
     trace = sim.trace
     logs = [each.after["log"] for each in trace.only(Changed) if "log" in each.after]
     seen: dict[str, list[Entry]] = defaultdict(list)
-    for each in trace.history():
+    for each in sim.history():
         if isinstance(each.value, Entry):
             seen[each.client].append(each.value)
         elif each.value == "HistoryLost" and not lost_writes(seen[each.client], logs):

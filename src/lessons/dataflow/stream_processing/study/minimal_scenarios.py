@@ -192,7 +192,7 @@ def random_log(rng: Random) -> Log:
     grain = rng.choice((1, 100, 500))
     pace = rng.choice((1.0, 1.0, 0.3))  # One partition may be far ahead of the other.
     log = []
-    for now in sorted(rng.sample(range(3000), rng.randint(6, 24))):
+    for now in sorted(rng.sample(range(3000), rng.randint(8, 32))):
         time = max(0, now - rng.choice((0, rng.randint(0, max_delay))))
         page = rng.choice((*PAGES, "help"))
         log.append((pace * now / 1000, Record(page, time - time % grain)))

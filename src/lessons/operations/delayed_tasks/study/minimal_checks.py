@@ -9,6 +9,7 @@ from random import Random
 
 from lessons.check import Changes, Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
+from lessons.check.sweeps.work import sent
 from lessons.minimal.delayed_tasks import Enqueue, Extend, Fail, Task
 from lessons.operations.delayed_tasks.study.checks.invariants import INVARIANTS
 from lessons.operations.delayed_tasks.study.checks.observation import (
@@ -84,12 +85,6 @@ def latest_cards(sim: Simulation) -> list[Card]:
     return list({card.id: card for cards in shown for card in cards}.values())
 
 
-def claims(sim: Simulation) -> Counter[str]:
-    """Count how often the server has handed out each task."""
-    messages = (each.message for each in sim.trace.only(Sent))
-    return Counter(each.id for each in messages if isinstance(each, Task))
-
-
 def EveryTaskEnds(sim: Simulation) -> str | None:
     """Every accepted task eventually completes or is dead-lettered."""
 
@@ -113,7 +108,7 @@ def LeasesAreExtended(sim: Simulation) -> Iterator[str]:
 @invariant("A task is not attempted more often than its limit, nor given up earlier.")
 def AttemptsAreBounded(sim: Simulation) -> Iterator[str]:
     """Count the claims in the network, instead of trusting the server's count."""
-    counts = claims(sim)
+    counts = Counter(each.message.id for each in sent(sim, Task))
     for card in latest_cards(sim):
         left = card.max_attempts - counts[card.id]
         if left < 0 or (left > 0 and card.state == "dead"):
@@ -126,6 +121,8 @@ def AttemptsAreBounded(sim: Simulation) -> Iterator[str]:
 @invariant("A task is not claimed again until its lease expires or its holder fails.")
 def AtMostOneLease(sim: Simulation) -> Iterator[str]:
     """Follow each lease through the messages that the server sent and received."""
+    if not sent(sim, Task):
+        return
     lengths = {card.id: card.lease / 1000 for card in latest_cards(sim)}
     holders: dict[str, tuple[str, int]] = {}
     ends: dict[str, float] = {}
@@ -151,7 +148,7 @@ def AtMostOneLease(sim: Simulation) -> Iterator[str]:
 def NeverClaimedEarly(sim: Simulation) -> Iterator[str]:
     """Take the due time from the request, instead of from the server's record."""
     due: dict[str, float] = {}
-    for event in sim.trace.only(Sent):
+    for event in sent(sim, Enqueue, Task):
         match event.message:
             case Enqueue(task=task):
                 due[task.id] = task.due

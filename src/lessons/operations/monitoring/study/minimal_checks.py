@@ -9,6 +9,7 @@ from typing import cast
 
 from lessons.check import Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
+from lessons.check.sweeps.work import sent
 from lessons.minimal.monitoring import Alert, Notification, Push, Silence
 from lessons.operations.monitoring.study.checks import invariants
 from lessons.operations.monitoring.study.checks.invariants import (
@@ -22,7 +23,7 @@ from lessons.operations.monitoring.study.minimal_scenarios import (
     cluster,
 )
 from lessons.sim import Link, LogNormal, Nemesis, Simulation
-from lessons.trace import Delivered, Sent
+from lessons.trace import Delivered
 
 CHANGES_END = 420  # Seconds.
 
@@ -103,7 +104,7 @@ def AlertsMatchTargets(sim: Simulation) -> str | None:
 def ResolutionsAreTrue(sim: Simulation) -> Iterator[str]:
     """Compare each notification with the monitor's latest push."""
     firing: tuple[Alert, ...] = ()
-    for event in sim.trace.only(Sent):
+    for event in sent(sim, Push, Notification):
         match event.message:
             case Push():
                 firing = event.message.firing
@@ -122,7 +123,7 @@ def SilencesAreRespected(sim: Simulation) -> Iterator[str]:
         if isinstance(each.message, Silence)
     ]
     pushed: dict[Alert, float] = {}
-    for event in sim.trace.only(Sent):
+    for event in sent(sim, Push, Notification):
         match event.message:
             case Push(firing=firing):
                 pushed = dict.fromkeys(firing, event.time) | pushed

@@ -9,6 +9,7 @@ from typing import cast
 
 from lessons.check import Changes, Sweep, input_sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
+from lessons.check.sweeps.work import sent
 from lessons.minimal.scheduler import (
     HEARTBEAT_INTERVAL,
     SCHEDULING_INTERVAL,
@@ -87,6 +88,8 @@ def AllTasksFinish(sim: Simulation) -> str | None:
 @invariant("A task's result comes from an attempt that a worker ran to its end.")
 def OneResultPerTask(sim: Simulation) -> Iterator[str]:
     """Find the earliest time at which each attempt could have finished."""
+    if not sent(sim, Assignments):
+        return
     ends: dict[tuple[str, int], float] = {}
     for event in sim.trace:
         match event:

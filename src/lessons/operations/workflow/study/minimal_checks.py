@@ -9,6 +9,7 @@ from random import Random
 
 from lessons.check import Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
+from lessons.check.sweeps.work import sent
 from lessons.minimal.workflow import Ack, Append, Event, Flow, History, Worker
 from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.workflow.study.checks.invariants import (
@@ -18,7 +19,7 @@ from lessons.operations.workflow.study.checks.invariants import (
 )
 from lessons.operations.workflow.study.minimal_scenarios import Service
 from lessons.sim import Link, LogNormal, Nemesis, Simulation
-from lessons.trace import Changed, Sent
+from lessons.trace import Changed
 
 Steps = tuple[float, ...]  # A timer's duration, or 0 for an activity.
 FAULTS_END = 4.0  # Seconds.
@@ -142,8 +143,7 @@ def TimersWait(sim: Simulation) -> Iterator[str]:
 @invariant("All attempts of an activity share an idempotency key that no other has.")
 def ChargedOnce(sim: Simulation) -> Iterator[str]:
     """Otherwise a bank would repeat a payment, or ignore one."""
-    messages = (each.message for each in sim.trace.only(Sent))
-    payments = dict.fromkeys(each for each in messages if isinstance(each, Payment))
+    payments = dict.fromkeys(each.message for each in sent(sim, Payment))
     for one, other in combinations(payments, 2):
         if one.key == other.key:
             yield f"two different payments have the key {one.key}"

@@ -94,7 +94,7 @@ def ageing_disks(seed: int) -> Simulation:
 def OperationsAreLinearizable(sim: Simulation) -> Iterator[str]:
     """Compare a history in which no operations overlap with a dictionary."""
     stored: dict[str, bytes] = {}
-    for each in sim.trace.history():
+    for each in sim.history():
         key = each.args[0]
         if each.name == "get":
             if each.returned and each.value != stored.get(key):
