@@ -25,7 +25,7 @@ from lessons.classroom.explanation.explain import (
     explain_input,
     explain_run,
 )
-from lessons.classroom.explanation.player import BOOKS, YOURS, play_both
+from lessons.classroom.explanation.player import BOOKS, YOURS, play_both, step_number
 from lessons.classroom.report import Displayable
 from lessons.classroom.show import framed, highlight
 from lessons.classroom.stopped import MAX_EVENTS, play_until_error
@@ -94,8 +94,10 @@ class EditReport(Displayable):
             legend = "The change: − the book's code; + your code"
             parts.append(wrap(legend, highlight(self.diff, "diff")))
         if why := self.explanation:
+            number = step_number(self.failing_run, why)
+            where = f" in step {number} of the run below" if number else ""
             parts.append(
-                f"<p>The two versions act differently here. {code(why.situation)}</p>"
+                f"<p>The two versions act differently{where}. {code(why.situation)}</p>"
                 f"<ul><li><b>{YOURS}</b> {code(why.yours)}.</li>"
                 f"<li><b>{BOOKS}</b> {code(why.books)}.</li></ul>"
             )

@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import re
+
 from playwright.sync_api import Locator, Page, expect
 
 from lessons.classroom.exercise import find
@@ -114,6 +116,13 @@ def test_a_suggested_edit_and_a_written_function_ignore_the_readers_edit(
     press(unsafe, "Test edit B", "ConsensusAgreement is violated")
     expect(unsafe.locator(".lesson-verdict")).to_be_in_viewport()
     save_screenshot(page, "suggested-edit.png")
+    unsafe.get_by_role("button", name="The book's code").click()
+    caption = unsafe.locator(".lp-caption:visible")
+    expect(caption).to_have_text("The run ends.")
+    unsafe.get_by_role("button", name="Your code").click()
+    (number,) = re.findall(r"in step (\d+) of", unsafe.inner_text())
+    unsafe.get_by_role("button", name=f"Step {number}", exact=True).click()
+    expect(caption).to_contain_text("The book's code does nothing", timeout=TIMEOUT)
 
     exercise = page.locator("#write-it-yourself")
     exercise.locator("summary").first.click()

@@ -31,10 +31,10 @@ def play_both(
     marks = list(scene.marks)
     places = (why.event, why.book_event) if why else ()
     for run, (trace, event) in enumerate(zip(scene.traces, places, strict=False)):
-        if event is not None:
+        if why and event is not None:
             shown = _result_of(trace, event)
             marks = [m for m in marks if m.run != run or m.event not in (event, shown)]
-            marks.append(Mark(shown, str(why).replace("`", ""), run))
+            marks.append(Mark(shown, _caption(why), run))
     caption = scene.caption.replace(f" {NOT_TO_BLAME}", "")
     if book is not None and failing.violation:
         # The trace does not know about a check of the whole run that has passed.
@@ -43,6 +43,17 @@ def play_both(
         )
         caption = caption.replace(f"In the run “{BOOKS}”, {verdict_of(book)}.", held)
     return Player(replace(scene, caption=caption, marks=marks))
+
+
+def step_number(player: Player | None, why: Explanation) -> int | None:
+    """Return the number under which a player shows the explained step, if it does."""
+    captions = {m.event: m.text for m in player.scene.marks_of(0)} if player else {}
+    numbered = enumerate(captions.values(), 1)
+    return next((number for number, text in numbered if text == _caption(why)), None)
+
+
+def _caption(why: Explanation) -> str:
+    return str(why).replace("`", "")
 
 
 def _result_of(trace: Trace, cause: int) -> int:

@@ -83,7 +83,18 @@ export class Player {
     const options = runs.map((run, index) => html("option", { value: index }, run.label));
     if (pair) options.unshift(html("option", { value: "ab" }, "Compare A and B"));
     this.runs = html("select", { "aria-label": "Run", onchange: () => this.choose(this.runs.value) }, ...options);
+    this.switches = this.doc.opensAt && options.length === 2 ? runs.map((run, index) => this.buildSwitch(index)) : [];
+    if (this.switches.length) return html("div", { class: "lp-runs", role: "group", "aria-label": "Run" }, ...this.switches);
     return options.length > 1 ? html("label", { class: "lp-runs" }, html("span", {}, "Run"), this.runs) : null;
+  }
+
+  /** One click leads from the outcome of an edit's run to that of the book's, and back. */
+  buildSwitch(index) {
+    const onclick = () => {
+      this.choose(index);
+      this.go(this.story.steps.at(-1));
+    };
+    return html("button", { type: "button", onclick }, this.doc.runs[index].label);
   }
 
   /** Show or hide the controls for single events. */
@@ -168,6 +179,7 @@ export class Player {
     this.story = new Story(this.timeline);
     this.questions = this.findQuestions(numbers);
     this.runs.value = String(this.mode);
+    this.switches.forEach((each, index) => each.setAttribute("aria-pressed", index === this.mode));
     this.root.classList.toggle("is-pair", numbers.length > 1);
     this.stageBox.replaceChildren(...this.stages.map((stage) => stage.el));
     this.lines = this.stages.map((stage) => new NowLine(stage));
