@@ -173,7 +173,7 @@ def definition(heading: str, docstring: str) -> Iterator[str]:
 
 def operator_list(cls: type) -> Iterator[str]:
     """Yield a class's special methods as a caller writes them: ``item in cache``."""
-    instance = re.sub(r"(?<=[a-z])(?=[A-Z])", "_", cls.__name__).lower()
+    instance = re.sub(r"(?<=.)(?=[A-Z][a-z])", "_", cls.__name__).lower()
     for name, member in methods(cls):
         if name in OPERATORS:
             syntax, description = OPERATORS[name]

@@ -3,6 +3,7 @@
 import { button, clamp, html, setAttribute, setText } from "./dom.js";
 
 const GAP = 6; // pixels
+const HEADER = 56; // the site's header covers the top of the window
 const FINGER = 20; // the distance from the middle of a control to its edge
 
 export class Notice {
@@ -47,7 +48,7 @@ export class Notice {
     const [own, frame, stage] = [this.el, this.lab.root, this.lab.stage].map((each) => each.getBoundingClientRect());
     const usual = own.top - this.shift;
     const wanted = this.isReply && this.actedAt !== null ? Math.min(usual, frame.top + this.actedAt + GAP) : usual;
-    const inWindow = clamp(wanted, GAP, window.innerHeight - own.height - GAP);
+    const inWindow = clamp(wanted, HEADER, window.innerHeight - own.height - GAP);
     // Only a reply may cover the lab's buttons.
     const [highest, lowest] = this.isReply ? [frame.top, frame.bottom - own.height] : [stage.top, usual];
     this.shift = Math.round(clamp(inWindow, highest, lowest) - usual);
