@@ -13,6 +13,7 @@ from lessons.check.sweeps.case import Case
 from lessons.classroom import check_edit, stopped
 from lessons.classroom.blame import listing_line
 from lessons.classroom.editing import versions
+from lessons.classroom.listing_function import ListingFunction
 from lessons.classroom.names import name_conflicts
 from lessons.classroom.returns import ForgottenReturn, guard_returns
 from lessons.classroom.sections import every_name, selected_text
@@ -98,6 +99,22 @@ def test_cells_labs_and_the_search_ask_for_another_name() -> None:
         assert "“voters”, so choose another" in edits.explain(error, RAFT)["advice"]
     assert report.outcome == "untested"
     assert "`voters`, so choose another" in report.text()
+
+
+def test_a_new_parameter_of_an_observed_method_is_not_blamed() -> None:
+    with edited("cache", "CacheAsideClient.read", "key: str", "key: str, tries=3"):
+        assert "observe `read`, so keep its parameters" in check_edit("cache").text()
+
+
+def test_a_written_function_is_treated_like_an_edit() -> None:
+    def clashes(node: Any, *arguments: object) -> None:
+        node.voters = arguments
+
+    with ListingFunction(RAFT, "RaftServer.on_append_entries").replaced_by(clashes):
+        assert "`voters`, so choose another" in check_edit(RAFT).text()
+    merge = ListingFunction("replication/crdts", "ORSet.merge")
+    with merge.replaced_by(lambda self, other: None):
+        assert check_edit("crdts").name == "ForgottenReturn"
 
 
 def test_a_name_that_only_the_lab_uses_does_not_concern_the_search() -> None:

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import ast
+import dis
 import inspect
 import linecache
 import sys
@@ -10,6 +11,7 @@ from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from enum import Enum
 from importlib import import_module
+from itertools import pairwise
 from operator import attrgetter
 from textwrap import dedent
 from types import FunctionType, ModuleType
@@ -81,7 +83,7 @@ class ListingFunction:
     @contextmanager
     def replaced_by(self, attempt: Function) -> Iterator[None]:
         """Make the book's listing call an attempt, and then put everything back."""
-        edit = Edit(self.definition, self._text, self._forwarder())
+        edit = Edit(self.definition, self._text, self._forwarder(attempt))
         with (
             substituted(self.chapter, edit.applied_to(self._listing)) as module,
             self.adapted(attempt) as function,
@@ -114,14 +116,19 @@ class ListingFunction:
             for names, name, old, _ in changes:
                 names[name] = old
 
-    def _forwarder(self) -> str:
+    def _forwarder(self, attempt: Function) -> str:
         """Return a version of the method that only calls the attempt."""
         (tree,) = ast.parse(dedent(self._text)).body
         assert isinstance(tree, ast.FunctionDef | ast.AsyncFunctionDef)
         header = self._text.splitlines()[: tree.body[0].lineno - 1]
         arguments = ", ".join(each.arg for each in tree.args.args)
         call = f"{'await ' * self.is_async}{ANSWER}({arguments})"
-        return "\n".join([*header, f"        return {call}"])
+        # These annotations let name_conflicts see the fields of both versions.
+        fields = _fields_set_by(attempt) | _fields_set_by(self.original())
+        body = [f"self.{name}: object" for name in sorted(fields)]
+        # Otherwise the method reaches its end, where a forgotten return is noticed.
+        body += [f"if (result := {call}) is not None:", "    return result"]
+        return "\n".join([*header, *(f"        {line}" for line in body)])
 
     def _compiled(self, listing: str) -> Function:
         code = dedent(selected_text(listing, self.definition)) + "\n"
@@ -130,6 +137,19 @@ class ListingFunction:
         defined: dict[str, Function] = {}
         exec(compile(code, file, "exec"), self._globals, defined)
         return defined[self.name]
+
+
+def _fields_set_by(function: Function) -> set[str]:
+    """Return the attributes that a function assigns on its first argument."""
+    if not isinstance(function, FunctionType):
+        return set()
+    first = function.__code__.co_varnames[:1]
+    return {
+        store.argval
+        for load, store in pairwise(dis.get_instructions(function))
+        # One instruction may load two variables, as in "value, self".
+        if store.opname == "STORE_ATTR" and load.argrepr.split(", ")[-1] in first
+    }
 
 
 def _counterpart(value: object, module: ModuleType) -> object:

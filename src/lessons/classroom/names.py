@@ -12,7 +12,9 @@ import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
+from inspect import CO_VARARGS
 from pathlib import Path
+from types import FunctionType
 
 from lessons.chapters import declaration, listing_module
 from lessons.classroom.editing import versions
@@ -31,15 +33,20 @@ class NameConflicts:
         lost: The names that the book's listing defines, and the edit does not.
         renamed: Those of them that the study uses, if the edit has new names instead.
         clashing: The edit's new fields and methods that an observer also defines.
+        reshaped: The methods with a new parameter that an observer's wrapper lacks.
     """
 
     lost: frozenset[str]
     renamed: frozenset[str]
     clashing: frozenset[str]
+    reshaped: frozenset[str]
 
     @property
     def clash(self) -> str:
-        """A clause that asks for another name, or "" if no name clashes."""
+        """A clause that asks for a change that suits the observers, or ""."""
+        if self.reshaped:
+            name = min(self.reshaped)
+            return f"the book's checks observe `{name}`, so keep its parameters"
         if not self.clashing:
             return ""
         return (
@@ -62,8 +69,13 @@ def name_conflicts(chapter: str, only_checks: bool = False) -> NameConflicts:
     study = _study(chapter, only_checks)
     text = "\n".join(study.values()) if after - before else ""
     renamed = {name for name in lost if re.search(rf"(\.|def ){name}\b", text)}
-    clashing = _clashes(chapter, study, only_checks)
-    return NameConflicts(lost, frozenset(renamed), frozenset(clashing))
+    clashing: set[str] = set()
+    reshaped: set[str] = set()
+    for kind, observer in _observers(chapter, study, only_checks):
+        taken = _members(study[observer.__module__]).get(observer.__name__, set())
+        clashing |= taken & _new_members(kind, original, edited)
+        reshaped |= {name for name in taken if _takes_fewer(observer, kind, name)}
+    return NameConflicts(lost, *map(frozenset, (renamed, clashing, reshaped)))
 
 
 @lru_cache(maxsize=4)
@@ -83,29 +95,42 @@ def _study(chapter: str, only_checks: bool) -> dict[str, str]:
     return {name: text for name, text in sources.items() if name in used}
 
 
-def _clashes(
+def _observers(
     chapter: str, study: Mapping[str, str], only_checks: bool
-) -> Iterator[str]:
+) -> Iterator[tuple[type, type]]:
+    """Yield each class of the listing with each class of the study that extends it."""
     before, after = map(_members, versions(chapter))
-    listing = sys.modules[listing_module(chapter)]
+    listing = vars(sys.modules[listing_module(chapter)])
     wrong = []
     if only_checks:
         cases = declaration(chapter, "checks.counterexamples", "COUNTEREXAMPLES") or ()
         wrong = [case.naive for case in cases if case.naive is not case.correct]
-    for name in before.keys() & after.keys():
-        kinds = [getattr(listing, name)]
-        new = after[name]
-        for base in kinds[0].__mro__:  # To override an inherited name is no clash.
-            is_listed = base.__module__ == listing.__name__
-            new = new - set(before.get(base.__name__, ()) if is_listed else vars(base))
-        if not new:
-            continue
+    for name in before.keys() & after.keys() & listing.keys():
+        kinds = [listing[name]]
         for kind in kinds:
             kinds += [each for each in type.__subclasses__(kind) if each not in wrong]
         for base in {base for kind in kinds for base in kind.__mro__}:
             if base.__module__ in study and not base.__module__.endswith("naive"):
-                members = _members(study[base.__module__])
-                yield from new & members.get(base.__name__, set())
+                yield listing[name], base
+
+
+def _new_members(kind: type, original: str, edited: str) -> set[str]:
+    """Return the names that an edit adds to a class. An inherited one is not new."""
+    new = set(_members(edited)[kind.__name__])
+    for base in kind.__mro__:
+        listed = _members(original).get(base.__name__, ())
+        new -= set(listed if base.__module__ == kind.__module__ else vars(base))
+    return new
+
+
+def _takes_fewer(observer: type, kind: type, name: str) -> bool:
+    """Whether an observer's method takes fewer arguments than the one it overrides."""
+    ours, theirs = vars(observer).get(name), vars(kind).get(name)
+    if not isinstance(ours, FunctionType) or not isinstance(theirs, FunctionType):
+        return False
+    if name == "__init__" or ours.__code__.co_flags & CO_VARARGS:
+        return False
+    return ours.__code__.co_argcount < theirs.__code__.co_argcount
 
 
 @lru_cache(maxsize=32)

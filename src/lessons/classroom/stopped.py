@@ -59,7 +59,7 @@ def explain(error: BaseException) -> tuple[str, Player | None] | None:
         return None
     trace = _run_of(error)
     problem = f"{type(error).__name__}: {error}".removesuffix(": ").removesuffix(".")
-    if clashes := [each.clash for each in conflicts if each.clashing]:
+    if clashes := [each.clash for each in conflicts if each.clash]:
         why, trace = clashes[0], None
     elif line:
         why = f"the edited listing raised an exception {line} ({problem})"

@@ -101,7 +101,7 @@ def explain(error: BaseException, chapter: str) -> dict[str, Any]:
     is_listed = bool(listing_line(error))
     if not is_listed:  # The lab may fail without naming the field.
         missing += sorted(names.renamed or names.lost)
-    if names.clashing:
+    if names.clash:
         clash = re.sub("`(.*)`", r"“\1”", names.clash)
         described["advice"] = f"The lab cannot continue, because {clash}."
     elif missing:
