@@ -38,7 +38,7 @@ from lessons.sim import (
     State,
     script,
 )
-from lessons.storage.file_system.study.checks.common import clients_finish
+from lessons.storage.file_system.study.checks.common import ClientsFinish
 from lessons.storage.file_system.study.checks.invariants import (
     NoStaleReads,
     OnePrimaryPerVersion,
@@ -398,4 +398,4 @@ def OperationsComplete(sim: Simulation) -> list[str]:
 
 
 RACE_SWEEP = Sweep(race, 1.5, (AcknowledgedWritesSurvive, OperationsComplete))
-SWEEP = Sweep(trial, 2.0, clients_finish, name="minimal", aimed=True)
+SWEEP = Sweep(trial, 2.0, ClientsFinish, name="minimal", aimed=True)

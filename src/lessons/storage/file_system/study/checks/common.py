@@ -10,7 +10,7 @@ FAULT_DURATION = 3.0  # Virtual seconds, after which all faults are healed.
 FINISH_TIMEOUT = 60.0  # Further seconds in which the clients must finish.
 
 
-def clients_finish(sim: Simulation) -> str | None:
+def ClientsFinish(sim: Simulation) -> str | None:
     """Every client completes its operations after the last fault."""
     while (
         sim.violation is None

@@ -25,7 +25,7 @@ from lessons.storage.file_system.study import minimal_scenarios
 from lessons.storage.file_system.study.checks import naive
 from lessons.storage.file_system.study.checks.common import (
     FAULT_DURATION,
-    clients_finish,
+    ClientsFinish,
 )
 from lessons.storage.file_system.study.checks.invariants import (
     INVARIANTS,
@@ -113,7 +113,7 @@ def trial(
     return sim
 
 
-FINAL_CHECKS = (clients_finish, ReplicationIsRestored)
+FINAL_CHECKS = (ClientsFinish, ReplicationIsRestored)
 
 
 def shared_file(seed: int) -> Simulation:
