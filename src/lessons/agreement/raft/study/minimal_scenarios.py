@@ -12,11 +12,12 @@ from lessons.agreement.raft.study.checks.invariants import (
     AcknowledgedWritesSurvive,
     CommitsAreSafe,
     Persistence,
+    is_leader,
     leader_of,
     servers,
 )
 from lessons.agreement.raft.study.checks.observation import watched
-from lessons.check import Succeeds, Sweep, invariant
+from lessons.check import Changes, Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.raft import ProposalResult, Propose, RaftServer
 from lessons.node import Client, TimedOut
@@ -27,7 +28,7 @@ from lessons.sim import (
     LogNormal,
     Nemesis,
     Simulation,
-    script,
+    State,
 )
 
 Names = tuple[str, ...]
@@ -36,7 +37,9 @@ NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 FAULT_DURATION = 3.0  # Seconds. Figure 8 needs time for four elections.
 SCRIPTED_RANGE = (0.15, 0.3)  # The election timeouts for which the scripts were timed.
 PATIENCE = 15.0  # Seconds for which a check waits for progress.
-ROUND_TIMES = tuple(0.001 + 0.1 * number for number in range(8))  # Seconds.
+HOP = 0.003  # Seconds for which a message between rivals usually travels.
+ROUND = 18 * HOP
+ROUND_TIMES = tuple(0.001 + ROUND * number for number in range(6))
 COMMANDS = tuple("abcdefghijkl")
 
 
@@ -213,6 +216,26 @@ def figure_8(design: type[RaftServer], *, crash_early: bool = True) -> Simulatio
     return sim
 
 
+@invariant("A follower stores every entry up to the leader's match index for it.")
+def MatchIndexIsAccurate(state: State) -> str | None:
+    """Report a copy that does not exist, before the leader commits by counting it."""
+    for leader in filter(is_leader, servers(state)):
+        for name, index in leader.match.items():
+            follower = state[name]
+            if not follower.up or follower.term > leader.term:
+                continue  # A later leader may replace its entries.
+            stored = follower.entries[: max(index, 0)]
+            if len(stored) < index or stored != leader.entries[: len(stored)]:
+                return (
+                    f"{leader.name} counts on {name} to store its log up to index "
+                    f"{index}, but {name} does not"
+                )
+    return None
+
+
+SWEEP_INVARIANTS = (*INVARIANTS, CommitsAreSafe, MatchIndexIsAccurate)
+
+
 def with_faults(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
     """Build three, four or five servers and two clients, under random faults."""
     rng = Random(seed)
@@ -222,121 +245,110 @@ def with_faults(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
         seed,
         network=Link(latency, loss=0.05, duplicate=0.05),
         disk=DiskModel(sync=0.001, keep=0.5),
-        invariants=(*INVARIANTS, CommitsAreSafe),
+        invariants=SWEEP_INVARIANTS,
     )
     sim.add(names, watched(design))
     sim.add("alice", Writer, servers=names, commands=COMMANDS[:6])
     sim.add("bob", Writer, servers=names, commands=COMMANDS[6:])
-    sim.inject_random_faults(Nemesis(every=0.1, duration=0.3), FAULT_DURATION)
+    outage = log_uniform(rng, 0.1, 1.0)
+    sim.inject_random_faults(Nemesis(every=outage / 3, duration=outage), FAULT_DURATION)
     return sim
 
 
-#: Races that random faults rarely produce: the logs in term 2, and a script.
-RACES: tuple[tuple[dict[str, str], str], ...] = (
-    (  # An old request reaches n2 after it has acknowledged a later entry.
-        {},
-        "0 isolate n3; 0.01 n1 time_out; 0.04 delay n1 n2 2 0.1; 0.05 alice propose x;"
-        "0.15 crash n1; 0.16 heal; 0.17 n2 time_out",
-    ),
-    (  # n2 replaces an entry, and restarts before it writes anything else.
-        {"n2": "2"},
-        "0.01 n1 time_out; 0.035 isolate n3; 0.06 crash n1; 0.06 restart n2;"
-        "0.07 heal; 0.08 n2 time_out",
-    ),
-    (  # A vote reaches n1 in the next term, in which the voter supports n3.
-        {},
-        "0.01 n1 time_out; 0.015 n3 time_out; 0.02 n3 time_out; 0.029 n1 time_out",
-    ),
-    (  # An acknowledgement reaches n1 when it leads again, with a different log.
-        {"n1": "1 1a 1b 1c", "n2": "1 1a 1b", "n3": "1 2"},
-        "0 isolate n3; 0.01 n1 time_out; 0.07 delay n2 n1 3 0.25; 0.07 heal;"
-        "0.07 isolate n1; 0.08 n3 time_out; 0.11 n3 time_out; 0.13 heal;"
-        "0.29 n1 time_out; 0.315 cut n1 n2; 0.315 cut n1 n3; 0.34 n3 time_out",
-    ),
-    (  # Alice is still waiting for y when n1 applies z at its index.
-        {},
-        "0.01 n1 time_out; 0.06 cut n1 n2; 0.06 cut n1 n3; 0.06 alice propose x;"
-        "0.07 alice propose y; 0.09 n2 time_out; 0.12 heal; 0.14 alice propose_to n2 z",
-    ),
-)
+def random_logs(rng: Random, names: Names, terms: int) -> dict[str, str]:
+    """Draw the logs that a few short terms could have left, in ``scripted``'s notation.
+
+    This is much faster than simulating those terms.
+    """
+    logs: dict[str, list[int]] = {name: [] for name in names}
+    for term in range(1, terms + 1):
+        ranked = sorted(names, key=lambda name: (logs[name][-1:], len(logs[name])))
+        leader = rng.choice(ranked[len(names) // 2 :])  # A majority would vote for it.
+        logs[leader] += [term] * rng.randint(1, 4)
+        for name in rng.sample(names, rng.randrange(len(names) - 1)):
+            copied = logs[leader][: rng.randint(1, len(logs[leader]))]
+            if logs[name][: len(copied)] != copied:
+                logs[name] = copied
+    return {name: " ".join(map(str, log)) for name, log in logs.items()}
 
 
 def with_rivals(seed: int) -> Simulation:
     """Force an election in every round, and interrupt it or the new leader.
 
-    Logs then conflict far more often than if we waited for election timeouts. The
-    first seeds run ``RACES`` instead.
+    Logs then conflict far more often than if we waited for election timeouts.
     """
-    if seed in range(len(RACES)):
-        logs, steps = RACES[seed]
-        sim = scripted(RaftServer, 3, logs=logs, term=2)
-        sim.apply(script(steps))
-        return sim
     rng = Random(seed)
-    size, plan_round, restarts = RIVALRIES[seed % len(RIVALRIES)]
-    names = server_names(size)
+    names = server_names(rng.choice((3, 3, 3, 4, 5, 5)))
+    latency = LogNormal(HOP, rng.choice((0.05, 0.05, 0.05, 1.2)))
     sim = Simulation(
         seed,
-        network=Link(LogNormal(0.005, rng.choice((0.1, 1.2))), duplicate=0.25),
+        network=Link(latency, duplicate=rng.choice((0.0, 0.0, 0.25))),
         disk=DiskModel(sync=0.0, keep=0.0),
-        invariants=(*INVARIANTS, CommitsAreSafe),
+        invariants=SWEEP_INVARIANTS,
     )
-    sim.add(names, watched(RaftServer))
+    term = rng.randint(0, 3)
+    for name, log in random_logs(rng, names, term).items():
+        sim.add(name, watched(RaftServer), term=term, log=log)
     sim.add("alice", Writer, servers=names)
+    roles = tuple(rng.sample(names, len(names)))
+    plan_round = rng.choice((plan_contest, plan_turn))
+    # A restart exposes state that was not saved, but hides state that was not reset.
+    restarts, replays = rng.choice(((0.0, 0.0), (0.0, 0.7), (0.6, 0.0)))
     for number, start in enumerate(ROUND_TIMES):
         sim.at(start).heal()
-        plan_round(sim, rng, names, number)
+        plan_round(sim, rng, roles, number)
+        if rng.random() < replays:
+            sim.at(start + HOP * rng.choice((0.3, 2.3))).replay_messages(40)
         if rng.random() < restarts:
             for name in names:
-                sim.at(start + 0.09).restart(name)
+                sim.at(start + ROUND - HOP).restart(name)
     return sim
 
 
 def plan_contest(sim: Simulation, rng: Random, names: Names, number: int) -> None:
     """Let a random server stand for election, perhaps against a rival."""
-    start, command = ROUND_TIMES[number], COMMANDS[number]
-    candidate, rival = rng.sample(names, 2)
+    start = ROUND_TIMES[number]
+    candidate, *others = rng.sample(names, len(names))
+    rival = others[0]
     sim.at(start).ask(candidate, "time_out")
-    if rng.random() < 0.3:  # Replies arrive after their term has ended.
-        for name in (candidate, rival, candidate, rival):
-            sim.at(start + rng.uniform(0, 0.03)).ask(name, "time_out")
+    if rng.random() < 0.4:  # Replies arrive after their term has ended.
+        sim.at(start).ask(rival, "time_out")
+        for name in rng.choices((candidate, rival), k=rng.randint(0, 3)):
+            sim.at(start + rng.uniform(0, 4 * HOP)).ask(name, "time_out")
     elif rng.random() < 0.7:
-        sim.at(start).isolate(rival)
-    if rng.random() < 0.5:  # Its no-op, or the command, reaches no other log.
-        others = [name for name in names if name != candidate]
-        delay = rng.choice((0.013, 0.023, 0.033))
-        sim.at(start + delay).bridge("alice", [candidate], others)
-    if rng.random() < 0.5:
-        sim.at(start + 0.03).ask("alice", "propose_to", [candidate, command])
+        sim.at(start).partition(others[: rng.randint(1, len(names) // 2)])
+    if rng.random() < 0.5:  # Its no-op, or a command, reaches no other log.
+        sim.at(after_round_trips(rng, start)).bridge("alice", [candidate], others)
+    plan_commands(sim, rng, candidate, number)
 
 
 def plan_turn(sim: Simulation, rng: Random, names: Names, number: int) -> None:
-    """Elect n1 and n2 in turn, so that each leads again with a different log.
+    """Elect two servers in turn, so that each leads again with a different log.
 
-    Most of n1's entries reach only a minority, and n2's only just a majority.
+    Most entries of the first reach only a minority, and the second's a bare majority.
     """
     start, leader = ROUND_TIMES[number], names[number % 2]
     sim.at(start).ask(leader, "time_out")
-    if rng.random() < (0.8 if leader == "n1" else 0.2):
+    if rng.random() < (0.8 if leader == names[0] else 0.2):
         minority = [leader, *rng.sample(names[2:], len(names) // 2 - 1)]
         others = [name for name in names if name not in minority]
-        sim.at(start + rng.choice((0.013, 0.033))).bridge("alice", minority, others)
-        for suffix in range(rng.randint(0, 3)):
-            command = f"{COMMANDS[number]}{suffix}"
-            sim.at(start + 0.035).ask("alice", "propose_to", [leader, command])
+        sim.at(after_round_trips(rng, start)).bridge("alice", minority, others)
     elif rng.random() < 0.7:
-        sim.at(start + 0.013).isolate(rng.choice(names[2:]))
+        sim.at(start + 2.6 * HOP).isolate(rng.choice(names[2:]))
+    plan_commands(sim, rng, leader, number)
 
 
-#: The number of servers, the plan of a round, and the chance that all then restart.
-#: A restart exposes state that was not saved, but hides state that was not reset.
-RIVALRIES = (
-    (3, plan_contest, 0.4),
-    (5, plan_turn, 0.0),
-    (3, plan_turn, 0.7),
-    (3, plan_contest, 0.0),
-    (5, plan_contest, 0.4),
-)
+def after_round_trips(rng: Random, start: float) -> float:
+    """Draw a time at which one of a new leader's first requests is in flight."""
+    return start + HOP * (2 * rng.choice((1, 1, 2, 3)) + 0.6)
+
+
+def plan_commands(sim: Simulation, rng: Random, leader: str, number: int) -> None:
+    """Send up to three commands to the server that is expected to win a round."""
+    for suffix in range(rng.choice((0, 0, 1, 2, 3))):
+        command = f"{COMMANDS[number]}{suffix}"
+        time = ROUND_TIMES[number] + 6 * HOP
+        sim.at(time).ask("alice", "propose_to", [leader, command])
 
 
 def applied_lists(sim: Simulation) -> set[tuple[str, ...]]:
@@ -346,7 +358,7 @@ def applied_lists(sim: Simulation) -> set[tuple[str, ...]]:
 
 
 @invariant("All servers apply the same commands in the same order.")
-def AppliedInSameOrder(sim: Simulation) -> Iterator[str]:
+def StateMachineSafety(sim: Simulation) -> Iterator[str]:
     """Compare the state machines themselves, instead of the logs."""
     for first, second in combinations(sorted(applied_lists(sim)), 2):
         if first != second[: len(first)]:
@@ -386,12 +398,13 @@ def MajorityMakesProgress(sim: Simulation) -> Iterator[str]:
 MINIMAL_SWEEP = Sweep(
     with_faults,
     until=FAULT_DURATION + 0.1,
-    final_checks=(AppliedInSameOrder, AllCommandsApplied, MajorityMakesProgress),
+    final_checks=(StateMachineSafety, AllCommandsApplied, MajorityMakesProgress),
     aimed=True,
+    asynchronous=True,
 )
 RIVALS_SWEEP = Sweep(
     with_rivals,
-    until=ROUND_TIMES[-1] + 0.1,
-    final_checks=AppliedInSameOrder,
-    work=Succeeds("Propose"),
+    until=ROUND_TIMES[-1] + ROUND,
+    final_checks=StateMachineSafety,
+    work=Changes("entries"),
 )

@@ -29,10 +29,33 @@ def outcomes(state: State) -> set[str]:
 @invariant("At most one value is ever chosen or learned.")
 def ConsensusAgreement(state: State) -> str | None:
     """Examine every vote ever cast, including those that were later replaced."""
-    values = sorted(outcomes(state))
-    if len(values) > 1:
-        return f"both “{values[0]}” and “{values[1]}” have been chosen"
-    return None
+    return disagreement(outcomes(state))
+
+
+@invariant("At most one value is ever chosen or learned.")
+class LastingAgreement:
+    """Also remembers the outcomes that the nodes have since forgotten in a crash.
+
+    The explorer uses ``ConsensusAgreement``, because this memory would add states.
+    """
+
+    name = "ConsensusAgreement"
+
+    def __init__(self) -> None:
+        self.values: set[str] = set()
+
+    def __call__(self, state: State) -> str | None:
+        """Compare the present outcomes with all earlier ones."""
+        self.values |= outcomes(state)
+        return disagreement(self.values)
+
+
+def disagreement(values: set[str]) -> str | None:
+    """Name two of the values, if there is more than one."""
+    if len(values) < 2:
+        return None
+    first, second, *_ = sorted(map(str, values))
+    return f"both “{first}” and “{second}” have been chosen"
 
 
 @invariant("A value that is chosen or learned was proposed.")

@@ -9,6 +9,7 @@ from lessons.agreement.paxos.study.checks.invariants import (
     BitAgreement,
     ConsensusAgreement,
     ConsensusValidity,
+    LastingAgreement,
     Termination,
     TotalOrder,
 )
@@ -21,16 +22,18 @@ from lessons.agreement.paxos.study.checks.workload import (
     WatchedAcceptor,
     WatchedProposer,
 )
-from lessons.check import Sweep, with_mixin
+from lessons.check import Sweep, log_uniform, with_mixin
 from lessons.minimal.paxos import Acceptor, Proposer
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
 
 ACCEPTORS = ("a1", "a2", "a3")
 PROPOSERS = ("p1", "p2")
 SERVERS = ("s1", "s2", "s3")
 TIMEOUT = Proposer(ACCEPTORS, PROPOSERS).timeout
-BALLOT_TIMES = tuple(0.01 + 0.03 * number for number in range(1, 8))
+BALLOT_TIMES = tuple(0.01 + 0.03 * number for number in range(6))
+LONGEST_OUTAGE = 60.0  # Seconds.
 INVARIANTS = (ConsensusAgreement, ConsensusValidity)
+SWEEP_INVARIANTS = (LastingAgreement, ConsensusValidity)
 
 #: A version of one of the two roles. The other role keeps its correct version.
 Design = type[Acceptor] | type[Proposer]
@@ -129,114 +132,80 @@ def two_ballots(design: Design = Proposer) -> Simulation:
     return sim
 
 
+def random_acceptors(rng: Random) -> tuple[str, ...]:
+    """Draw the names of three to five acceptors."""
+    return (*ACCEPTORS, "a4", "a5")[: rng.choice((3, 3, 4, 5, 5))]
+
+
 def contention(seed: int, design: Design = Proposer) -> Simulation:
     """Three proposers compete, with 20% message loss and crashes of any node."""
+    rng = Random(seed)
     network = Link(Uniform(0.001, 0.05), loss=0.2, duplicate=0.05)
-    sim = Simulation(seed, network=network, invariants=INVARIANTS)
+    sim = Simulation(seed, network=network, invariants=SWEEP_INVARIANTS)
     proposers = (*PROPOSERS, "p3")
-    add_nodes(sim, design, EagerProposer, proposers, proposers)
-    sim.inject_random_faults(Nemesis(("crash",), every=0.05, duration=0.02), until=0.6)
+    acceptors = random_acceptors(rng)
+    add_nodes(sim, design, EagerProposer, proposers, proposers, acceptors=acceptors)
+    outage = log_uniform(rng, 0.005, 0.1)
+    sim.inject_random_faults(Nemesis(("crash",), every=0.05, duration=outage), 0.6)
     return sim
-
-
-#: Races that random faults rarely produce.
-RACES = (
-    # Promises for ballot 1 reach p1 in ballot 3, after Bob has been chosen.
-    "0.01 p1 propose; 0.025 delay a1 p1 1 0.085; 0.025 delay a2 p1 1 0.085;"
-    "0.03 p2 propose; 0.065 drop a1 p1 2; 0.065 drop a2 p1 2",
-    # a3 misses ballot 2's Prepare, votes in it, and then receives ballot 1's Accept.
-    "0.01 p1 propose; 0.035 drop p1 a1 2; 0.035 drop p1 a2 2; 0.035 delay p1 a3 2 0.05;"
-    "0.04 p2 propose; 0.045 drop p2 a3 1; 0.065 drop p2 a1 2; 0.075 isolate a2",
-    # Ballot 3 hears of one vote for Alice, and of a later one that chose Bob.
-    "0.01 p1 propose; 0.035 drop p1 a2 2; 0.035 drop p1 a3 2; 0.045 cut p2 a1;"
-    "0.05 p2 propose; 0.085 isolate a3",
-    # Alice has one vote in ballot 1 and another in 3, but Bob is chosen in 4.
-    "0.01 p1 propose; 0.035 cut p1 a2; 0.035 drop p1 a3 2; 0.05 p2 propose;"
-    "0.055 drop p2 a1 1; 0.075 drop p2 a1 2; 0.075 cut p2 a3; 0.075 cut a3 p2;"
-    "0.135 drop p1 a1 4; 0.2 heal",
-)
 
 
 def changing_quorums(seed: int) -> Simulation:
-    """Each phase of each ballot reaches other acceptors. A minority then stays down.
-
-    The first seeds run ``RACES`` instead.
-    """
-    if seed in range(len(RACES)):
-        sim = cluster()
-        sim.apply(script(RACES[seed]))
-        return sim
+    """Each phase of each ballot reaches other acceptors. A minority then stays down."""
     rng = Random(seed)
-    acceptors = (*ACCEPTORS, "a4")[: rng.choice((3, 3, 3, 4))]
+    acceptors = random_acceptors(rng)
     sim = Simulation(
         seed,
-        network=Link(Constant(0.005), duplicate=0.1),
+        network=Link(Uniform(0.0048, 0.0052), duplicate=rng.choice((0.0, 0.0, 0.3))),
         disk=DiskModel(keep=0.0),
-        invariants=INVARIANTS,
+        invariants=SWEEP_INVARIANTS,
     )
-    add_nodes(sim, Proposer, WatchedProposer, PROPOSERS, PROPOSERS, acceptors=acceptors)
-    if rng.random() < 0.2:  # Each proposer reaches about half of the acceptors.
-        sim.at(0.0).partition(["p1", "a1", "a2"])
-        for proposer in PROPOSERS:
-            sim.at(0.001).ask(proposer, "propose")
-    if rng.random() < 0.5:
-        plan_random_ballots(sim, rng, acceptors)
-    else:
-        plan_rival_ballots(sim, rng, acceptors)
-    sim.at(0.25).heal()
-    sim.at(0.25).crash(rng.choice(acceptors))
+    # A retry would disturb the ballots that we plan.
+    options: dict[str, Any] = {"acceptors": acceptors, "timeout": 3 * TIMEOUT}
+    add_nodes(sim, Proposer, WatchedProposer, PROPOSERS, PROPOSERS, **options)
+    plan_ballots(sim, rng, acceptors)
+    end = BALLOT_TIMES[-1] + 0.03
+    sim.at(end).heal()
+    for acceptor in rng.sample(acceptors, (len(acceptors) - 1) // 2):
+        sim.at(end).crash(acceptor)
     for proposer in PROPOSERS:
-        sim.at(0.25).restart(proposer)
-        sim.at(0.26).ask(proposer, "propose")
+        sim.at(end).crash(proposer)
+    later = end + log_uniform(rng, 0.01, LONGEST_OUTAGE)
+    survivor = rng.choice(PROPOSERS)
+    sim.at(later).restart(survivor)
+    sim.at(later + 0.01).ask(survivor, "propose")
     return sim
 
 
-def plan_random_ballots(
-    sim: Simulation, rng: Random, acceptors: tuple[str, ...]
-) -> None:
-    """Draw the proposer and the acceptors of each phase independently."""
-    for start in BALLOT_TIMES:
-        proposer = rng.choice(PROPOSERS)
-        if rng.random() < 0.5:
-            sim.at(start - 0.002).restart(rng.choice((proposer, *acceptors)))
-        voters = rng.sample(acceptors, rng.choice((1, 1, 2)))
-        plan_ballot(sim, start, proposer, rng.sample(acceptors, 2), voters)
-        if rng.random() < 0.3:
-            sim.at(start + 0.022).heal()
-            sim.at(start + 0.022).replay_messages(6)
+def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> None:
+    """Let the proposers take turns, and usually avoid the acceptors that just voted.
 
-
-def plan_rival_ballots(
-    sim: Simulation, rng: Random, acceptors: tuple[str, ...]
-) -> None:
-    """The proposers take turns, and each one avoids an acceptor that has just voted.
-
-    Acceptors then often replace a vote, and may restart after every ballot.
+    Early ballots get few votes, so that the acceptors come to hold different ones. Each
+    seed has its own rates of restarts and of late messages.
     """
-    restarts = rng.choice((0.0, 0.7))
-    voters = list(acceptors)
+    majority = len(acceptors) // 2 + 1
+    restarts, replays = rng.choice(((0.0, 0.0), (0.0, 0.7), (0.0, 0.7), (0.7, 0.2)))
+    failures = rng.randint(0, 3)
+    voters: list[str] = []
     for number, start in enumerate(BALLOT_TIMES):
         proposer = PROPOSERS[number % 2]
-        sim.at(start - 0.002).restart(proposer)  # It forgets any decision.
-        for acceptor in acceptors:
+        for name in (proposer, *acceptors):
             if rng.random() < restarts:
-                sim.at(start - 0.002).restart(acceptor)
-        avoided = rng.choice(voters)
-        quorum = [acceptor for acceptor in acceptors if acceptor != avoided]
-        size = 1 if rng.random() < 1 - number / 4 else len(quorum)
-        voters = rng.sample(quorum, size)
-        plan_ballot(sim, start, proposer, quorum, voters)
-
-
-def plan_ballot(
-    sim: Simulation, start: float, proposer: str, quorum: list[str], voters: list[str]
-) -> None:
-    """Let a ballot's Prepare reach only ``quorum``, and its Accept only ``voters``."""
-    sim.at(start).ask(proposer, "propose")
-    for time, reached in ((start - 0.001, quorum), (start + 0.007, voters)):
-        sim.at(time).heal()
-        for acceptor in sorted(sim.kinds.keys() - {*PROPOSERS, *reached}):
-            sim.at(time).cut(proposer, acceptor)
+                sim.at(start - 0.002).restart(name)
+        order = rng.sample(acceptors, len(acceptors))
+        if rng.random() < 0.8:
+            order.sort(key=voters.__contains__)
+        quorum = order[: majority + rng.choice((-1, 0, 0, 0, 0, 0, 0, 1))]
+        if rng.random() < 0.5:
+            rng.shuffle(order)
+        voters = order[: majority - 1 if number < failures else majority]
+        sim.at(start).ask(proposer, "propose")
+        # Only the proposer hears of the votes, so its rival has to try again.
+        for time, reached in ((start - 0.001, quorum), (start + 0.012, voters)):
+            sim.at(time).heal()
+            sim.at(time).partition([proposer, *reached])
+        if rng.random() < replays:
+            sim.at(start + rng.choice((0.001, 0.001, 0.013))).replay_messages(40)
 
 
 def log_cluster(design: type[MultiPaxosServer] = MultiPaxosServer) -> Simulation:
@@ -288,9 +257,13 @@ def coin_flips(seed: int) -> Simulation:
 
 
 SWEEPS = {
-    "minimal": Sweep(contention, until=20.0, final_checks=Termination, aimed=True),
-    "minimal_quorums": Sweep(changing_quorums, until=5.0, final_checks=Termination),
+    "minimal": Sweep(
+        contention, until=20.0, final_checks=Termination, aimed=True, asynchronous=True
+    ),
+    "minimal_quorums": Sweep(
+        changing_quorums, until=LONGEST_OUTAGE + 5, final_checks=Termination
+    ),
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
-LISTING_SWEEPS = {"minimal_quorums": 150, "minimal": 40}
+LISTING_SWEEPS = {"minimal_quorums": 200, "minimal": 25}

@@ -68,6 +68,7 @@ class WatchedServer(minimal.RaftServer):
 
     watched: ClassVar[tuple[str, ...]] = (*Raft.watched, *PICTURE_FIELDS)
     base = 0  # There are no snapshots.
+    deadline: tuple[float, float] | None = None  # Unknown if an edit adds a pre-vote.
 
     def __init__(
         self,
