@@ -170,7 +170,6 @@ storage/vector_database:
   naive.UntrainedCentroids: [recall_meets_its_target]
   naive.WithoutRing: [graph_searches_are_complete]
 dataflow/compute:
-  minimal_scenarios.KeepsLostOutput: [JobFinishes]
   naive.IrrevocableAuthorization: [all_done]
   naive.NoReexecution: [all_done]
   naive.StaticAssignment: [AllJobsFinish]  # The straggler makes the job too late.

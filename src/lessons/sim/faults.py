@@ -10,7 +10,7 @@ from operator import neg
 from typing import TYPE_CHECKING, Any
 
 from lessons.node.validation import LARGEST, SMALLEST_POSITIVE, check_int, in_range
-from lessons.sim.event_loop import TIME, annotate_error
+from lessons.sim.event_loop import ACTION, TIME, annotate_error
 from lessons.sim.fault_spec import NumberInput, fault
 from lessons.sim.latency import Latency
 from lessons.sim.network import DROPPED
@@ -286,11 +286,11 @@ class Faults:
         return {} if held else {"missed": [(sender, to)]}
 
     @fault(simulator_only="real messages are not kept after they are delivered")
-    def replay_messages(self, count: int) -> Effect:
+    def replay_messages(self, count: int, to: str | None = None) -> Effect:
         """Deliver copies of up to ``count`` earlier messages, chosen at random.
 
         This models duplicates that were delayed for a long time, for example in a
-        proxy or in a client's retry queue.
+        proxy or in a client's retry queue. With ``to``, only that node receives copies.
 
         Raises:
             ValueError: If ``count`` is not a positive integer.
@@ -299,6 +299,9 @@ class Faults:
         now = self._world.kernel.now
         log = self._world.kernel.log
         arrived = [event for event in send_entries(log) if event[TIME] < now]
+        if to is not None:
+            receiver = self._world.machine(to)
+            arrived = [each for each in arrived if each[ACTION].__self__ is receiver]
         rng = self._world.rng_for(f"replay at {now}")
         for event in rng.sample(arrived, min(count, len(arrived))):
             self._world.redeliver(now, event)

@@ -25,7 +25,7 @@ SLOW_TIMERS = ("raft", "RaftServer", "(0.15, 0.3)", "(50, 100)")
         (" or response.term != self.term", "", "LeaderCompleteness"),
         ("self.log[index].term != entry.term", "True", "LeaderCompleteness"),
         ("self.waiting.clear()", "pass", "AcknowledgedWritesSurvive"),
-        ("applied.append(command)", "applied.append(self.name)", "AppliedInSameOrder"),
+        ("applied.append(command)", "applied.append(self.name)", "StateMachineSafety"),
     ],
 )
 def test_an_unsafe_edit_is_exposed(old: str, new: str, invariant: str) -> None:

@@ -14,7 +14,12 @@ pytestmark = pytest.mark.extended
         ("run_map", "crc32(key.encode())", "hash(key)", "violated SameWord"),
         ("run_map", "crc32(key.encode())", "hash((len(key), 1))", "passed"),
         ("run_map", "crc32(key.encode())", "hash((key, 1))", "violated SameWord"),
-        ("Master", "self.forget_output(report.missing)", "pass", "stalled JobFinishes"),
+        (
+            "Master",
+            "self.forget_output(report.missing)",
+            "pass",
+            "stalled AllJobsFinish",
+        ),
         ("Worker", "(self.duration)", "(2 * self.duration)", "stalled NearOptimal"),
         (
             "Master",

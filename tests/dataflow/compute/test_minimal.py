@@ -10,7 +10,7 @@ import pytest
 from lessons.check import sweep
 from lessons.dataflow.compute.study.minimal_scenarios import (
     AcceptsDuplicates,
-    JobFinishes,
+    AllJobsFinish,
     KeepsLostOutput,
     StaticShares,
     job,
@@ -48,20 +48,20 @@ def test_the_makespan_with_a_slow_worker(
 
 def test_a_crash_repeats_only_the_map_tasks_of_that_worker() -> None:
     sim = lost_output()
-    assert JobFinishes(sim) is None
+    assert AllJobsFinish(sim) is None
     assert repeated(sim) == {"m0", "m3"}
 
 
 def test_a_failed_fetch_reveals_output_lost_in_a_quick_restart() -> None:
     sim = job(durations=(1, 2), faults="1.2 restart w1", maps=2)
-    assert JobFinishes(sim) is None
+    assert AllJobsFinish(sim) is None
     assert "m0" in repeated(sim)
 
 
 def test_the_result_of_a_zombie_attempt_is_ignored() -> None:
     sim = job(faults="1.7 pause w1; 9 resume w1", durations=(1, 1), maps=1)
     sim.run(until=12.0)
-    assert JobFinishes(sim) is None
+    assert AllJobsFinish(sim) is None
     assert "r0" in repeated(sim)
     assert sim.state["master"].accepted.count("r0") == 1
 
@@ -73,7 +73,7 @@ def test_random_faults_break_only_the_naive_master(
     design: type[Master], fails: bool
 ) -> None:
     build = partial(random_faults, design=design)
-    result = sweep(build, range(20), until=6.0, final_checks=JobFinishes)
+    result = sweep(build, range(20), until=6.0, final_checks=AllJobsFinish)
     assert bool(result.failures) == fails
 
 

@@ -14,7 +14,7 @@ pytestmark = pytest.mark.extended
     [
         ("TTL", "30.0", "22.0", "passed"),
         ("Registry.on_renew", "= self.monotonic", "+= 0", "violated NoEarlyEviction"),
-        ("Registry", "< compacted", "< compacted - 1", "violated RepliesAreComplete"),
+        ("Registry", "< compacted", "< compacted - 1", "violated WatchHasNoGaps"),
         ("Registry", "self.every(1.0, self.evict_expired)", "pass", "stalled"),
         ("Instance", "else Deregister()", "else Renew()", "stalled ListsConverge"),
         ("Instance", "return True", "return False", "stalled ListsConverge"),

@@ -24,3 +24,12 @@ def eventually(
             return False
         sim.run(sim.now + every)
     return True
+
+
+def finish_plan(sim: Simulation, settle: float = 0.2) -> None:
+    """Continue a run until ``settle`` seconds after its last planned action.
+
+    If the length of an outage is random, only the seeds with a long one pay for it.
+    """
+    if sim.planned and sim.violation is None:
+        sim.run(sim.planned[-1].at + settle)

@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator
+from random import Random
 from typing import Any
 
 from lessons.agreement.locks.study.minimal_invariants import LEASING, NoStaleWrites
-from lessons.check import with_mixin
-from lessons.check.sweeps.liveness import eventually
+from lessons.check import invariant, log_uniform, with_mixin
+from lessons.check.observing import request_in_hand, visible_writes
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.locks import (
     Document,
     Lease,
@@ -43,11 +45,6 @@ INTERLEAVED_UPDATES = (
 RESTART_WHILE_FREE = (
     "0.05 alice acquire; 0.15 alice release; 0.2 restart lock; 0.3 bob acquire"
 )
-LATE_RENEWAL = (
-    "0.01 drift_clock alice 0.905; 0.05 alice acquire; 0.1 alice read; "
-    "0.15 alice write; 0.2 pause alice; 1.04 resume alice; "
-    "1.05 delay alice lock 2 0.03; 1.3 alice release"
-)
 SERVER_RESTART = "0.05 alice acquire; 0.2 restart lock; 0.3 bob acquire"
 
 
@@ -60,29 +57,27 @@ class WatchedServer(LockServer):
 class WatchedStorage(Storage):
     """Shows the document, and the outcome of the latest request."""
 
-    watched = ("value", "highest", "served", "rejected", "overwritten")
+    watched = ("value", "highest", "served", "last_rejected", "overwritten")
     served: tuple[str, str, int] | None = None  # The client, operation and token.
-    rejected: int | None = None
+    last_rejected: int | None = None
     overwritten = ""
 
-    def on_write(self, sender: str, request: Write) -> None:
-        """Remember the request, and handle it."""
-        self.request = (sender, "write", request.token)
-        self.overwritten = self.value
-        super().on_write(sender, request)
-
-    def on_read(self, sender: str, request: Read) -> None:
-        """Remember the request, and handle it."""
-        self.request = (sender, "read", request.token)
-        super().on_read(sender, request)
+    def start(self) -> None:
+        super().start()
+        self._last_value = self.value
 
     def reply(self, message: Any) -> None:
-        """Record whether the request was accepted."""
-        if isinstance(message, Document):
-            self.served = self.request
-            self.rejected = None
-        else:
-            _, _, self.rejected = self.request
+        """Record whether a read or a write was accepted."""
+        sender, request = request_in_hand(self)
+        if isinstance(request, Write):
+            self.overwritten, self._last_value = self._last_value, self.value
+        if isinstance(request, Read | Write):
+            if isinstance(message, Document):
+                operation = "write" if isinstance(request, Write) else "read"
+                self.served = (sender, operation, request.token)
+                self.last_rejected = None
+            else:
+                self.last_rejected = request.token
         super().reply(message)
 
 
@@ -154,12 +149,12 @@ class BusyClient(WatchedClient):
     """Competes for the lock, and updates the document whenever it wins."""
 
     async def session(self) -> None:
-        """Acquire, read, write and release, until the busy period ends."""
+        """Acquire, use the document and release, until the busy period ends."""
         while self.now < BUSY_PERIOD:
             await self.sleep(self.rng.uniform(0.05, 0.5))
             await self.ask_acquire()
             if self.working is not None:
-                await self.ask_read()
+                await self.rng.choice((self.ask_read, self.ask_write))()
                 await self.sleep(self.rng.uniform(0.0, 1.0))
                 if self.rng.random() < 0.3:
                     await self.ask_read()
@@ -213,12 +208,7 @@ def slow_clock(design: type[Node] = LeaseClient) -> Simulation:
 
 
 def busy_lock(seed: int, design: type[Node] = Storage) -> Simulation:
-    """Two clients compete under pauses, crashes, loss and clock drift.
-
-    In seed 0, a renewal arrives just after the expiry, which faults rarely arrange.
-    """
-    if seed == 0:
-        return scripted_run(LATE_RENEWAL, design)
+    """Two clients compete under pauses, crashes, loss and clock drift."""
     network = Link(Uniform(0.001, 0.04), loss=0.05, duplicate=0.05)
     sim = cluster(design, seed=seed, network=network, client=BusyClient)
     rng = sim.world.rng_for("faults")
@@ -234,6 +224,68 @@ def busy_lock(seed: int, design: type[Node] = Storage) -> Simulation:
     return sim
 
 
+def random_steps(seed: int) -> Simulation:
+    """Clients use their latest tokens in any order, between restarts and outages.
+
+    The TTL may be as short as a few round trips, so that messages often race with the
+    end of a lease.
+    """
+    rng = Random(seed)
+    ttl = TTL * log_uniform(rng, 0.08, 1.0)
+    network = Link(Uniform(0.001, rng.choice((0.01, 0.07))))
+    sim = cluster(seed=seed, network=network, ttl=ttl)
+    for name in ("alice", "bob"):
+        sim.at(0.0).drift_clock(name, rng.choice((0.905, 0.905, 1.1)))
+    time = 0.01
+    for turn in range(rng.randint(2, 12)):
+        holder = rng.choice(("alice", "bob"))
+        sim.at(time).ask(holder, "acquire")
+        for step in range(rng.randint(1, 6)):
+            time += rng.uniform(0.02, 0.15)
+            plan_step(sim, rng, time, f"{turn}.{step}")
+        time += 0.05
+        if rng.random() < 0.5:
+            sim.at(time).ask(holder, "release")
+        else:
+            sim.at(time).pause(holder)
+            time += ttl * rng.choice((rng.uniform(0.5, 1), log_uniform(rng, 1, 100)))
+            sim.at(time).resume(holder)
+        time += 0.05
+        if rng.random() < 0.3:
+            sim.at(time).ask(holder, "release")
+    return sim
+
+
+def plan_step(sim: Simulation, rng: Random, time: float, text: str) -> None:
+    """Plan one request to storage, or one brief fault."""
+    client = rng.choice(("alice", "bob"))
+    match rng.choice(("write", "write", "write", "read", "read", "replay", "clock")):
+        case "write":
+            sim.at(time).ask(client, "write", [text])
+        case "read":
+            sim.at(time).ask(client, "read")
+        case "replay":
+            sim.at(time).replay_messages(4, "lock")
+        case "clock":  # Only the time of day jumps.
+            sim.at(time).step_clock(rng.choice((client, "lock")), rng.uniform(-2, 2))
+    if rng.random() < 0.3:
+        sim.at(time).restart(rng.choice(("lock", "storage", "storage")))
+
+
+@invariant("A read returns the latest write that storage has accepted.")
+def ReadsMatchWrites(sim: Simulation) -> Iterator[str]:
+    """Allow any write that no other one is known to have replaced."""
+    finish_plan(sim)
+    history = sim.trace.history()
+    writes = [op for op in history if op.name == "write" and op.outcome != "fail"]
+    for read in history:
+        if read.name == "read" and read.outcome == "ok":
+            visible = visible_writes(writes, read)
+            if read.value not in [op.args[0] if op else "" for op in visible]:
+                name = read.client.title()
+                yield f"{name} reads “{read.value}”, which is not the latest write"
+
+
 def acquires(sim: Simulation, name: str) -> bool:
     """Let a client keep asking for the lock, and return whether it gets it."""
 
@@ -245,7 +297,7 @@ def acquires(sim: Simulation, name: str) -> bool:
 
 
 def LockIsHandedOver(sim: Simulation) -> Iterator[str]:
-    """A client can keep the lock by renewing it, and another gets it after a crash."""
+    """A client can keep and use the lock, and another gets it after a crash."""
     sim.faults.set_link(loss=0.0)
     if not acquires(sim, "alice"):
         yield "Alice cannot acquire the lock"
@@ -255,6 +307,13 @@ def LockIsHandedOver(sim: Simulation) -> Iterator[str]:
     if not alice.holds(alice.lease):
         yield "Alice loses her lease, although nothing fails"
         return
+    start = sim.now
+    for operation in ("write", "write", "read", "read", "write"):
+        sim.faults.ask("alice", operation)
+        sim.run(sim.now + 0.1)
+    for each in sim.trace.history():
+        if each.called >= start and each.outcome != "ok":
+            yield f"Alice's {each.name} does not succeed, although she holds the lock"
     sim.faults.crash("alice")
     if sim.world.rng_for("handover").random() < 0.5:
         sim.faults.restart("lock")

@@ -121,8 +121,8 @@ def document(moment: Moment, *, tokens: bool) -> Content:
     content: list[Content] = [Chip(storage.value or "empty")]
     if tokens:
         content.append(Text(f"highest token {storage.highest}", tone="muted"))
-    if storage.rejected:
-        content.append(Text(f"rejected token {storage.rejected}", bold=True))
+    if storage.last_rejected:
+        content.append(Text(f"rejected token {storage.last_rejected}", bold=True))
     return content
 
 

@@ -69,7 +69,7 @@ def narrate(event: object) -> str:
             return f"leases the lock to {holder.title()}" if holder else "is free"
         case Changed(after={"working": token}):
             return "enters the critical section" if token else "is idle"
-        case Changed(after={"rejected": token}) if token:
+        case Changed(after={"last_rejected": token}) if token:
             return f"rejects token {token}"
         case Changed(after={"value": value}):
             return f"stores “{value}”" if value else "is empty"

@@ -16,10 +16,10 @@ from lessons.agreement.raft.study.checks.invariants import (
     leader_of,
     servers,
 )
-from lessons.agreement.raft.study.checks.observation import watched
-from lessons.check import Changes, Sweep, invariant, log_uniform
+from lessons.agreement.raft.study.checks.observation import WatchedServer, watched
+from lessons.check import Delivers, Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
-from lessons.minimal.raft import ProposalResult, Propose, RaftServer
+from lessons.minimal.raft import ProposalResult, Propose, RaftServer, Role
 from lessons.node import Client, TimedOut
 from lessons.sim import (
     Constant,
@@ -39,7 +39,7 @@ SCRIPTED_RANGE = (0.15, 0.3)  # The election timeouts for which the scripts were
 PATIENCE = 15.0  # Seconds for which a check waits for progress.
 HOP = 0.003  # Seconds for which a message between rivals usually travels.
 ROUND = 18 * HOP
-ROUND_TIMES = tuple(0.001 + ROUND * number for number in range(6))
+ROUND_TIMES = tuple(0.001 + ROUND * number for number in range(5))
 COMMANDS = tuple("abcdefghijkl")
 
 
@@ -255,6 +255,17 @@ def with_faults(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
     return sim
 
 
+class Rival(WatchedServer):
+    """A server whose guesses can be made worse, as delayed rejections would do."""
+
+    def ask_back_up(self, steps: int) -> None:
+        """As the leader, resend from an earlier entry that is not known to match."""
+        if self.role is Role.LEADER:
+            for name, index in self.next_index.items():
+                self.next_index[name] = max(index - steps, self.match_index[name] + 1)
+            self.replicate_to_all()
+
+
 def random_logs(rng: Random, names: Names, terms: int) -> dict[str, str]:
     """Draw the logs that a few short terms could have left, in ``scripted``'s notation.
 
@@ -288,54 +299,70 @@ def with_rivals(seed: int) -> Simulation:
     )
     term = rng.randint(0, 3)
     for name, log in random_logs(rng, names, term).items():
-        sim.add(name, watched(RaftServer), term=term, log=log)
+        sim.add(name, Rival, term=term, log=log)
     sim.add("alice", Writer, servers=names)
-    roles = tuple(rng.sample(names, len(names)))
-    plan_round = rng.choice((plan_contest, plan_turn))
-    # A restart exposes state that was not saved, but hides state that was not reset.
-    restarts, replays = rng.choice(((0.0, 0.0), (0.0, 0.7), (0.6, 0.0)))
-    for number, start in enumerate(ROUND_TIMES):
-        sim.at(start).heal()
-        plan_round(sim, rng, roles, number)
-        if rng.random() < replays:
-            sim.at(start + HOP * rng.choice((0.3, 2.3))).replay_messages(40)
-        if rng.random() < restarts:
-            for name in names:
-                sim.at(start + ROUND - HOP).restart(name)
+    plan_rounds(sim, rng, rng.sample(names, len(names)))
     return sim
 
 
-def plan_contest(sim: Simulation, rng: Random, names: Names, number: int) -> None:
-    """Let a random server stand for election, perhaps against a rival."""
-    start = ROUND_TIMES[number]
-    candidate, *others = rng.sample(names, len(names))
-    rival = others[0]
-    sim.at(start).ask(candidate, "time_out")
-    if rng.random() < 0.4:  # Replies arrive after their term has ended.
-        sim.at(start).ask(rival, "time_out")
-        for name in rng.choices((candidate, rival), k=rng.randint(0, 3)):
-            sim.at(start + rng.uniform(0, 4 * HOP)).ask(name, "time_out")
-    elif rng.random() < 0.7:
-        sim.at(start).partition(others[: rng.randint(1, len(names) // 2)])
-    if rng.random() < 0.5:  # Its no-op, or a command, reaches no other log.
-        sim.at(after_round_trips(rng, start)).bridge("alice", [candidate], others)
-    plan_commands(sim, rng, candidate, number)
+def plan_rounds(sim: Simulation, rng: Random, names: list[str]) -> None:
+    """Plan the elections. Each seed has its own rates of the further faults."""
+    plan_round = rng.choice((plan_contest, plan_turn))
+    # A restart exposes state that was not saved, but hides state that was not reset.
+    restarts, replays = rng.choice(((0.0, 0.2), (0.0, 1.0), (0.6, 0.0)))
+    for number, start in enumerate(ROUND_TIMES):
+        sim.at(start).heal()
+        candidate = names[0]
+        sim.at(start).ask(candidate, "time_out")
+        plan_commands(sim, rng, candidate, number)
+        names = plan_round(sim, rng, names, number)
+        for hops in (0.3, 2.4):  # While it is a candidate, and once it has won.
+            if rng.random() < replays:
+                sim.at(start + hops * HOP).replay_messages(30, candidate)
+        if rng.random() < 0.3:
+            sim.at(start + ROUND - 1.5 * HOP).heal()
+            sim.at(start + ROUND - HOP).ask(candidate, "back_up", [rng.randint(1, 8)])
+        if rng.random() < restarts:
+            for name in names:
+                sim.at(start + ROUND - HOP / 2).restart(name)
 
 
-def plan_turn(sim: Simulation, rng: Random, names: Names, number: int) -> None:
-    """Elect two servers in turn, so that each leads again with a different log.
+def plan_contest(
+    sim: Simulation, rng: Random, names: list[str], number: int
+) -> list[str]:
+    """Give the first server a rival, or cut others off. Return the next round's order.
 
-    Most entries of the first reach only a minority, and the second's a bare majority.
+    The next candidate is the server that is most likely to have missed something.
     """
-    start, leader = ROUND_TIMES[number], names[number % 2]
-    sim.at(start).ask(leader, "time_out")
-    if rng.random() < (0.8 if leader == names[0] else 0.2):
-        minority = [leader, *rng.sample(names[2:], len(names) // 2 - 1)]
+    start = ROUND_TIMES[number]
+    candidate, *others = names
+    rng.shuffle(others)
+    if rng.random() < 0.3:  # Replies arrive after their term has ended.
+        sim.at(start).ask(others[0], "time_out")
+        for name in rng.choice(((), (candidate, others[0]))):
+            sim.at(start + rng.uniform(0, 2 * HOP)).ask(name, "time_out")
+    else:
+        time = rng.choice((start, start + 6 * HOP, after_round_trips(rng, start)))
+        sim.at(time).partition(others[: rng.randint(1, len(names) // 2)])
+    if rng.random() < 0.3:  # Its no-op, or a command, reaches no other log.
+        sim.at(after_round_trips(rng, start)).bridge("alice", [candidate], others)
+    return [*others, candidate]
+
+
+def plan_turn(sim: Simulation, rng: Random, names: list[str], number: int) -> list[str]:
+    """Elect the first two servers in turn, so that each leads again with another log.
+
+    Most entries of one reach only a minority, and the other's a bare majority.
+    """
+    start = ROUND_TIMES[number]
+    leader, rival, *rest = names
+    if rng.random() < (0.2 if number % 2 else 0.8):
+        minority = [leader, *rng.sample(rest, len(names) // 2 - 1)]
         others = [name for name in names if name not in minority]
         sim.at(after_round_trips(rng, start)).bridge("alice", minority, others)
     elif rng.random() < 0.7:
-        sim.at(start + 2.6 * HOP).isolate(rng.choice(names[2:]))
-    plan_commands(sim, rng, leader, number)
+        sim.at(start + 2.6 * HOP).isolate(rng.choice(rest))
+    return [rival, leader, *rest]
 
 
 def after_round_trips(rng: Random, start: float) -> float:
@@ -406,5 +433,5 @@ RIVALS_SWEEP = Sweep(
     with_rivals,
     until=ROUND_TIMES[-1] + ROUND,
     final_checks=StateMachineSafety,
-    work=Changes("entries"),
+    work=Delivers("Propose"),
 )

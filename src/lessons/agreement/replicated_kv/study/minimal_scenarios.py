@@ -13,21 +13,28 @@ from lessons.agreement.replicated_kv.study.checks.invariants import (
     SameState,
 )
 from lessons.agreement.replicated_kv.study.minimal_invariants import Linearizable
-from lessons.check import Sweep, with_mixin
-from lessons.check.sweeps.liveness import eventually
+from lessons.check import (
+    Sweep,
+    input_sweep,
+    invariant,
+    log_uniform,
+    variant,
+    with_mixin,
+)
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.replicated_kv import (
     Command,
     KVClient,
     KVServer,
     OutcomeUnknown,
     Result,
+    Store,
 )
 from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
 
 SERVERS = ("n1", "n2", "n3")
 INVARIANTS = (ExactlyOnce, SameState)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
-OPERATIONS = 6  # For each client in a random run.
 
 
 class WatchedServer(KVServer):
@@ -94,21 +101,27 @@ class ScriptedClient(KVClient):
 
 
 class RandomClient(ScriptedClient):
-    """Performs random operations on one key, and sometimes gives up early."""
+    """Performs random operations on two keys, and sometimes gives up early."""
 
     watched = ("has_finished",)
     has_finished = False
+    mix: tuple[str, ...] = ("get", "get", "put", "append", "cas")
+
+    def __init__(self, servers: tuple[str, ...], operations: int = 6) -> None:
+        super().__init__(servers)
+        self.planned_operations = operations
 
     async def session(self) -> None:
         """Perform the operations, and then read until a read succeeds."""
-        for number in range(OPERATIONS):
+        for number in range(self.planned_operations):
             await self.sleep(0.1 * self.rng.random())
             self.max_attempts = self.rng.choice((2, KVClient.max_attempts))
-            value = f"{self.name[0]}{number}"
-            operation = self.rng.choice(("get", "get", "put", "append", "cas"))
-            expected = str(self.last_read) if self.last_read else None
+            value = f"{self.name[0]}{number}" if self.rng.random() < 0.85 else ""
+            key = self.rng.choice("xxxy")
+            operation = self.rng.choice(self.mix)
+            expected = None if self.last_read is None else str(self.last_read)
             others = {"get": [], "cas": [expected, value]}
-            await self.ask_execute(operation, ["x", *others.get(operation, [value])])
+            await self.ask_execute(operation, [key, *others.get(operation, [value])])
         self.max_attempts = KVClient.max_attempts
         pause = 0.05
         while not self.has_finished:
@@ -168,7 +181,7 @@ def deposed_leader(design: type[KVServer]) -> Simulation:
 
 
 def with_faults(seed: int, design: type[KVServer] = KVServer) -> Simulation:
-    """Build three servers and two random clients, with faults for one second.
+    """Build three or four servers and two random clients, with a second of faults.
 
     Alice also restarts, old requests arrive again, and one server finally stays down.
     """
@@ -179,19 +192,80 @@ def with_faults(seed: int, design: type[KVServer] = KVServer) -> Simulation:
         disk=DiskModel(sync=0.001, keep=0.5),
         invariants=INVARIANTS,
     )
-    sim.add(SERVERS, with_mixin(design, WatchedServer))
-    sim.add(["alice", "bob"], RandomClient, servers=SERVERS)
-    sim.inject_random_faults(Nemesis(every=0.15, duration=0.3), 1.0)
+    servers = (*SERVERS, "n4")[: rng.choice((3, 3, 4))]
+    sim.add(servers, with_mixin(design, WatchedServer))
+    for name in ("alice", "bob"):
+        order = tuple(rng.sample(servers, len(servers)))
+        sim.add(name, RandomClient, servers=order)
+    outage = log_uniform(rng, 0.15, 0.7)
+    sim.inject_random_faults(Nemesis(every=outage / 2, duration=outage), 1.0)
     sim.at(rng.uniform(0.4, 1.0)).restart("alice")
     sim.at(rng.uniform(0.6, 1.0)).replay_messages(30)
-    sim.at(1.05).crash(rng.choice(SERVERS))
+    sim.at(1.05).crash(rng.choice(servers))
     if seed % 3 == 2:  # Her third session must differ from her second.
         sim.at(rng.uniform(0.3, 1.0)).restart("alice")
     return sim
 
 
+def isolated_leader(seed: int) -> Simulation:
+    """Clients can still reach a leader that the others replace. Carol only reads."""
+    rng = Random(seed)
+    sim = Simulation(seed, network=Link(LogNormal(0.004, 0.5)), invariants=INVARIANTS)
+    servers = (*SERVERS, "n4", "n5")[: rng.choice((3, 3, 4, 5))]
+    sim.add("n1", WatchedServer, election_timeout=(0.08, 0.12))
+    sim.add(servers[1:], WatchedServer)
+    sim.add("bob", RandomClient, servers=servers, operations=10)
+    reader = variant(RandomClient, mix=("get",))
+    sim.add("carol", reader, servers=servers, operations=14)
+    start = rng.uniform(0.15, 0.3)
+    minority = rng.randint(1, (len(servers) - 1) // 2)
+    sim.at(start).bridge("carol", servers[:minority], servers[minority:])
+    sim.at(start + log_uniform(rng, 0.3, 0.8)).heal()
+    return sim
+
+
+def many_sessions(seed: int) -> Simulation:
+    """Clients come and go, and old requests return after up to an hour's silence.
+
+    A cluster of one server makes long histories cheap.
+    """
+    rng = Random(seed)
+    sim = Simulation(
+        seed,
+        network=Link(LogNormal(0.005, 0.8), loss=0.15),
+        disk=DiskModel(keep=0.0),
+        invariants=INVARIANTS,
+    )
+    sim.add("n1", WatchedServer)
+    clients = ("alice", "bob", "carol")[: rng.randint(1, 3)]
+    operations = round(log_uniform(rng, 2, 14))
+    sim.add(clients, RandomClient, servers=("n1",), operations=operations)
+    for _ in range(rng.randint(0, 24 // operations)):
+        sim.at(rng.uniform(0.3, 1.8)).restart(rng.choice(clients))
+    if rng.random() < 0.5:
+        sim.at(rng.uniform(0.5, 1.8)).restart("n1")
+    later = 2.0 + log_uniform(rng, 0.1, 3600.0)
+    for name in sim.kinds:
+        sim.at(2.0).pause(name)
+        sim.at(later).resume(name)
+    sim.at(later + 0.2).replay_messages(15, "n1")
+    return sim
+
+
+@invariant("Even an invalid command has a result, which is the same on every server.")
+def SameResults(rng: Random) -> Iterator[str]:
+    """Give two stores the same commands, many of which are malformed."""
+    one, other = Store(), Store()
+    for _ in range(20):
+        operation = rng.choice(("get", "put", "append", "cas", "unknown"))
+        command = Command(operation, rng.choices(("x", "", None), k=rng.randint(0, 3)))
+        if (first := one.execute(command)) != (second := other.execute(command)):
+            yield f"{command} returns {first!r} here, and {second!r} elsewhere"
+
+
 def AllOperationsComplete(sim: Simulation) -> Iterator[str]:
-    """While a majority can communicate, both clients complete their final read."""
+    """While a majority can communicate, all clients complete their final read."""
+    finish_plan(sim)
 
     def waiting() -> list[str]:
         clients = sim.state.watching("has_finished")
@@ -206,4 +280,8 @@ MINIMAL_SWEEP = Sweep(
     until=1.1,
     final_checks=(AllOperationsComplete, Linearizable),
     aimed=True,
+    asynchronous=True,
 )
+SESSIONS_SWEEP = Sweep(many_sessions, 2.0, (AllOperationsComplete, Linearizable))
+LEADERS_SWEEP = Sweep(isolated_leader, 1.1, (AllOperationsComplete, Linearizable))
+COMMANDS_SWEEP = input_sweep(SameResults)

@@ -2,13 +2,19 @@
 
 from __future__ import annotations
 
+from collections import Counter
+from collections.abc import Iterator
 from random import Random
 from typing import Any
 
+from lessons.agreement.transactions.study.checks import invariants
 from lessons.agreement.transactions.study.checks.invariants import SAFETY_INVARIANTS
 from lessons.agreement.transactions.study.checks.workload import BANKS, COORDINATOR
-from lessons.check import with_mixin
+from lessons.check import invariant, log_uniform, with_mixin
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.transactions import (
+    ABORTED,
+    COMMITTED,
     PREPARED,
     Coordinator,
     Participant,
@@ -24,6 +30,7 @@ from lessons.sim import (
     Uniform,
     script,
 )
+from lessons.trace import Delivered
 
 TIMEOUT = Coordinator().timeout
 INQUIRY_INTERVAL = Participant(100).inquiry_interval
@@ -131,6 +138,15 @@ class BusyCustomer(Customer):
             await self.submit({source: -amount, target: amount})
 
 
+class SharingCustomer(Customer):
+    """Also makes payments that involve more than two banks."""
+
+    async def ask_share(self, amount: int, payer: str, payees: list[str]) -> None:
+        """Pay an amount to each of several banks."""
+        changes = dict.fromkeys(payees, amount) | {payer: -amount * len(payees)}
+        await self.submit(dict(sorted(changes.items())))
+
+
 def add_servers(
     sim: Simulation,
     design: type[Node],
@@ -233,18 +249,88 @@ def restarting_coordinator(seed: int) -> Simulation:
 
 
 def interrupted_transfers(seed: int) -> Simulation:
-    """Nodes restart or lose messages between the steps of three transfers."""
+    """Nodes restart or lose messages between the steps of a few transfers.
+
+    In half of the runs, the last transfer meets an outage of up to 100 s instead.
+    """
     rng = Random(seed)
-    sim = two_banks(seed=seed)
-    for start in (0.01, 0.14, 0.27):
-        sim.at(start).ask("alice", "transfer", [rng.choice((10, 10, 20, 150))])
+    banks = (*BANKS, "bank3")[: rng.randint(2, 3)]
+    sim = Simulation(
+        seed,
+        network=Link(Constant(0.01), duplicate=rng.choice((0.0, 0.3))),
+        disk=DiskModel(keep=0.0),
+        invariants=SAFETY_INVARIANTS,
+    )
+    add_servers(sim, Coordinator, banks)
+    sim.add("alice", SharingCustomer)
+    nodes = (COORDINATOR, *banks)
+    has_outage = rng.random() < 0.5
+    time = rng.uniform(0.01, INQUIRY_INTERVAL)
+    transfers = rng.choice((1, 1, 1, 2)) if has_outage else rng.randint(2, 5)
+    for left in reversed(range(transfers)):
+        payer, *payees = rng.sample(banks, rng.choice((2, len(banks), len(banks))))
+        amount = rng.choice((10, 10, 10, 20, 20, 150)) + left  # It is unique.
+        sim.at(time).ask("alice", "share", [amount, payer, payees])
+        if has_outage and not left:
+            time = plan_outage(sim, rng, rng.choice(nodes), time)
+            continue
         for step in range(1, 8):
-            time = start + 0.01 * step + 0.005
-            node = rng.choice((COORDINATOR, *BANKS))
             if rng.random() < 0.25:
-                sim.at(time).restart(node)
+                sim.at(time + 0.01 * step + 0.005).restart(rng.choice(nodes))
             elif rng.random() < 0.2:
-                sim.at(time).isolate(node)
-        sim.at(start + 0.12).heal()
-    sim.at(0.4).replay_messages(10)
+                sim.at(time + 0.01 * step + 0.005).isolate(rng.choice(nodes))
+        sim.at(time + 0.12).heal()
+        time += 0.13
+    sim.at(time + rng.choice((0.0, 0.5))).replay_messages(10)
     return sim
+
+
+def plan_outage(sim: Simulation, rng: Random, node: str, start: float) -> float:
+    """Take a node away while the votes or the decision travel, and return the end."""
+    start += rng.choice((0.025, 0.035, 0.035, 0.035))
+    end = start + log_uniform(rng, 0.5, 100.0)
+    sim.at(start).isolate(node)
+    if rng.random() < 0.3:
+        sim.at(start).crash(node)
+        sim.at(end).restart(node)
+    sim.at(end).heal()
+    return end
+
+
+def Termination(sim: Simulation) -> str | None:
+    """After the faults end, every transaction is decided and every lock is freed."""
+    finish_plan(sim)
+    patience = 10.0 + sim.now  # A node may have backed off during a long outage.
+    eventually(sim, lambda: not invariants.Termination(sim), patience, every=0.4)
+    return invariants.Termination(sim)
+
+
+@invariant("The participants reach the outcome that the client was told.")
+def Atomic(sim: Simulation) -> Iterator[str]:
+    """Match transfers by their amounts. A duplicated request runs once more."""
+    if not all(node.up for node in sim.state.values()):
+        return
+    requests = Counter(
+        max(event.message.changes.values())
+        for event in sim.trace.only(Delivered)
+        if isinstance(event.message, Transfer)
+    )
+    found: dict[tuple[int, str], set[str]] = {}
+    for each in sim.state.watching("states"):
+        bank: Any = sim.node(each.name)
+        for tx, record in bank.log().items():
+            amount = max(record.changes.values(), default=0)
+            found.setdefault((amount, record.state), set()).add(tx)
+    for operation in sim.trace.history():
+        (amount,) = operation.args
+        told = f"{operation.client.title()}'s transfer of {amount} is reported as"
+        if operation.outcome != "ok" or not amount:
+            continue  # An abort that overtook its Prepare has no amount either.
+        if operation.value not in (COMMITTED, ABORTED):
+            yield f"{told} {operation.value!r}, which is not an outcome"
+        opposite = ABORTED if operation.value == COMMITTED else COMMITTED
+        if len(found.get((amount, opposite), ())) >= requests[amount]:
+            yield f"{told} {operation.value}, but a bank has {opposite} it"
+
+
+MINIMAL_CHECKS = (Termination, invariants.NonTriviality, Atomic)

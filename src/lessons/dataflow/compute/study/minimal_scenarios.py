@@ -7,11 +7,17 @@ from collections.abc import Sequence
 from random import Random
 from typing import Any
 
-from lessons.check import Counterexample, SimulationCheck, invariant, with_mixin
-from lessons.check.sweeps.liveness import eventually
+from lessons.check import (
+    Counterexample,
+    SimulationCheck,
+    invariant,
+    log_uniform,
+    with_mixin,
+)
+from lessons.check.sweeps.liveness import eventually, finish_plan
+from lessons.dataflow.compute.study.checks import invariants
 from lessons.dataflow.compute.study.checks.invariants import (
     CORE_INVARIANTS,
-    AllJobsFinish,
 )
 from lessons.dataflow.compute.study.checks.workload import VERSE
 from lessons.dataflow.compute.study.view import (
@@ -213,32 +219,44 @@ def random_faults(seed: int, design: type[Master] = Master) -> Simulation:
 
 
 def lost_workers(seed: int) -> Simulation:
-    """One of five workers restarts, and two crash for good, in any phase of the job.
+    """Workers restart, crash for good or are cut off, in any phase of the job.
 
     Half of the runs have no backups, which would conceal a failure to recover.
     """
     rng = Random(seed)
+    durations = rng.sample((0.5, 0.5, 1, 1, 3, 4), rng.choice((1, 2, 3, 4, 5, 5, 6, 6)))
+    maps, reducers = rng.randint(1, 4), rng.randint(1, 3)
+    if rng.random() < 0.08:  # Task numbers then have two digits.
+        maps, reducers = rng.choice(((12, reducers), (maps, 12)))
     sim = job(
         Master,
-        rng.sample((0.5, 1, 1, 3, 4), 5),
-        maps=rng.randint(2, 4),
-        reducers=rng.randint(1, 3),
+        durations,
+        maps=maps,
+        reducers=reducers,
         speculation=seed % 2 == 0,
         seed=seed,
         network=Link(Uniform(0.001, 0.2), loss=0.05, duplicate=0.1),
     )
-    restarted, *crashed = rng.sample(("w1", "w2", "w3", "w4", "w5"), 3)
-    sim.at(rng.uniform(0.5, 6)).restart(restarted)
-    for worker in crashed:
-        sim.at(rng.uniform(0.5, 6)).crash(worker)
+    survivor, *others = (name for name in sim.kinds if name != "master")
+    sim.at(rng.uniform(0.5, 6)).restart(survivor)
+    for worker in others[:2]:
+        start = rng.uniform(0.5, 6)
+        if rng.random() < 0.6:
+            sim.at(start).crash(worker)
+        else:
+            sim.at(start).isolate(worker)
+            sim.at(start + log_uniform(rng, 0.5, 20)).heal()
+    sim.at(rng.uniform(2, 8)).replay_messages(rng.choice((1, 20)))
+    sim.at(8.0).set_link(loss=0.0)  # A large shuffle rarely completes despite loss.
     return sim
 
 
-def JobFinishes(sim: Simulation) -> str | None:
+def AllJobsFinish(sim: Simulation) -> str | None:
     """After the last fault, the job finishes."""
+    finish_plan(sim)
     sim.run(sim.now + 0.1)
-    eventually(sim, lambda: not AllJobsFinish(sim), within=120, every=2)
-    return str(sim.violation) if sim.violation else AllJobsFinish(sim)
+    eventually(sim, lambda: not invariants.AllJobsFinish(sim), within=120, every=2)
+    return str(sim.violation) if sim.violation else invariants.AllJobsFinish(sim)
 
 
 @invariant("Every worker sends a word to the same reducer.")
@@ -289,7 +307,7 @@ SHOWN = (
         KeepsLostOutput,
         Master,
         "AllJobsFinish",
-        SimulationCheck(lost_output, 10.0, AllJobsFinish),
+        SimulationCheck(lost_output, 10.0, invariants.AllJobsFinish),
         "The reducers keep trying to fetch from a worker that has crashed.",
         "Dean and Ghemawat 2004, section 3.3",
     ),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Mapping, Sequence
 from typing import Any
 
-from lessons.check import with_mixin
+from lessons.check import log_uniform, with_mixin
 from lessons.minimal.gateway import (
     Gateway,
     HttpRequest,
@@ -140,18 +140,21 @@ def small_shop(
 
 
 def faulty_shop(seed: int, design: type[Gateway] = Gateway) -> Simulation:
-    """Send 30 mixed requests in 4 s, with three broken servers and random faults."""
+    """Send 30 mixed requests in 4 s, with some broken servers and random faults."""
     sim = small_shop(seed, design=design, utilization=0, rate=LIMIT.rate, burst=3)
     rng = sim.world.rng_for("requests")
-    for server in SERVERS[:3]:
+    broken = rng.sample(SERVERS, rng.choice((1, 2, 3, 3, 3, 4)))
+    for server in broken:
         sim.at(0.01).ask(server, "fail")
-    sim.at(2.0).ask("s1", "recover")
+    sim.at(rng.uniform(1.0, 3.0)).ask(broken[0], "recover")
+    sim.at(rng.uniform(1.0, 3.0)).step_clock("g1", rng.uniform(-5.0, 5.0))
     for _ in range(30):
         path = rng.choice(("/shop", "/shop", "/shop/missing"))
-        method = rng.choice(("GET", "GET", "POST"))
-        timeout = rng.choice((0.05, 0.3, 1.5))
+        method = rng.choice(("GET", "GET", "GET", "PUT", "POST", "PATCH"))
+        timeout = round(log_uniform(rng, 0.02, 3.0), 3)
         time = round(rng.uniform(0.1, 4.0), 3)
         sim.at(time).ask(USERS, "request", [path, method, timeout])
-    faults = Nemesis(("crash", "pause", "partition"), every=0.8, duration=0.3)
+    outage = log_uniform(rng, 0.1, 2.0)
+    faults = Nemesis(("crash", "pause", "partition"), every=0.8, duration=outage)
     sim.inject_random_faults(faults, 4.0)
     return sim

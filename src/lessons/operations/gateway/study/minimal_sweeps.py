@@ -138,6 +138,20 @@ def BreakersOpenAndClose(rng: Random) -> Iterator[str]:
             yield f"after the {outage} outage, one failure excludes the server again"
 
 
+def RareFailuresAreTolerated(rng: Random) -> Iterator[str]:
+    """A breaker that tolerates one failure tolerates others after many successes."""
+    breaker = CircuitBreaker()
+    period = rng.randint(10, 30)
+    for call in range(10 * period):
+        if not breaker.admits(call):
+            return
+        breaker.release(call, breaker.acquire(), call % period != 0)
+        if breaker.state == "open":
+            if call > 0:
+                yield f"it opens although only one call in {period} fails"
+            return
+
+
 def BusyServersAreNotPreferred(rng: Random) -> Iterator[str]:
     """An idle server gets at least as many calls as a busy one, apart from chance."""
     servers = rng.sample([Upstream("idle"), Upstream("busy", outstanding=5)], 2)
@@ -206,9 +220,14 @@ def faulty_page(seed: int) -> Simulation:
     """A page fails on every server, often enough to keep the retry budget empty."""
     rng = Random(seed)
     sim = small_shop(seed, utilization=0)
-    for number in range(1, 31):
+    for name in rng.choice(((), SERVERS)):  # Calls then fail without queueing.
+        sim.at(0.01).ask(name, "fail")
+        sim.at(0.5).ask(name, "recover")
+    together = rng.choice((1, 1, 10))  # Requests that arrive at once.
+    for number in range(30):
         path = rng.choice(("/shop", FAULTY_PAGE))
-        sim.at(number / 10).ask(USERS, "request", [path, "GET", 2.0])
+        time = 0.1 + (number - number % together) / 10
+        sim.at(time).ask(USERS, "request", [path, "GET", 2.0])
     return sim
 
 
@@ -238,6 +257,7 @@ FAULTS_SWEEP = Sweep(
     (PermitsReleased, ClientsAreLimited),
     name="minimal",
     aimed=True,
+    asynchronous=True,
     work=Succeeds("GET"),
 )
 ERRORS_SWEEP = Sweep(
@@ -249,5 +269,6 @@ INPUT_SWEEP = input_sweep(
     ProbesAreLimited,
     FullRateIsAvailable,
     BreakersOpenAndClose,
+    RareFailuresAreTolerated,
     BusyServersAreNotPreferred,
 )

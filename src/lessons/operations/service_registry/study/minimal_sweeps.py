@@ -4,8 +4,8 @@ from collections.abc import Iterator
 from random import Random
 from typing import Any
 
-from lessons.check import Sweep, invariant
-from lessons.check.sweeps.liveness import eventually
+from lessons.check import Sweep, invariant, log_uniform
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.service_registry import (
     HEARTBEAT_INTERVAL,
     LONG_POLL,
@@ -54,7 +54,7 @@ GUARANTEES = (invariants.NoEarlyEviction, invariants.WatchHasNoGaps, CacheNeverE
 
 
 @invariant("A watch gets every change after its revision, or else a snapshot.")
-def RepliesAreComplete(sim: Simulation) -> Iterator[str]:
+def WatchHasNoGaps(sim: Simulation) -> Iterator[str]:
     """Try every revision, because a client is rarely at the edge of the history."""
     for each in sim.state.watching("mode"):
         registry: Any = sim.node(each.name)
@@ -68,6 +68,7 @@ def RepliesAreComplete(sim: Simulation) -> Iterator[str]:
 
 def ListsConverge(sim: Simulation) -> Iterator[str]:
     """After the last fault, every list has exactly the healthy instances."""
+    finish_plan(sim)
     differences = invariants.ListsConverge
     eventually(sim, lambda: not any(differences(sim)), 200 * SLOWNESS, every=5)
     return differences(sim)
@@ -81,10 +82,16 @@ def CrashedInstancesLeave(sim: Simulation) -> Iterator[str]:
 
 
 def random_faults(seed: int) -> Simulation:
-    """Four instances and a self-preserving registry suffer faults for 60 seconds."""
+    """A few instances and a self-preserving registry suffer faults for 60 s."""
+    rng = Random(seed)
+    size = rng.choice((3, 4, 4, 5, 8))
     rules = (*GUARANTEES, invariants.EvictionsAreBounded)
-    sim = cluster(Registry, 4, seed=seed, pause=200.0, network=LOSSY, invariants=rules)
-    faults = Nemesis(("crash", "pause", "partition"), every=10.0, duration=40.0)
+    sim = cluster(
+        Registry, size, seed=seed, pause=200.0, network=LOSSY, invariants=rules
+    )
+    faults = Nemesis(
+        ("crash", "pause", "partition"), every=10.0, duration=log_uniform(rng, 10, 80)
+    )
     sim.inject_random_faults(faults, until=60.0)
     return sim
 
@@ -92,7 +99,7 @@ def random_faults(seed: int) -> Simulation:
 def churn(seed: int) -> Simulation:
     """Instances come and go under plain leases, and the gateway falls behind.
 
-    With an odd seed, the registry restarts twice while heartbeats are being lost.
+    With an odd seed, the registry restarts repeatedly while heartbeats are being lost.
     """
     rng = Random(seed)
     sim = cluster(
@@ -103,18 +110,24 @@ def churn(seed: int) -> Simulation:
     for name in rng.choices(unsteady, k=rng.randint(4, 16)):
         sim.at(rng.uniform(10, 70)).ask(name, "toggle_database")
     start = rng.uniform(10, 40)
+    end = start + log_uniform(rng, 10, 200)
     if seed % 2:
         sim.at(start).partition(["registry", "gateway"], shops(6))
-        sim.at(start + 1).restart("registry")
-        sim.at(start + 13).restart("registry")
-        sim.at(start + 25).heal()
     else:
         sim.at(start).isolate("gateway")
-        sim.at(70).heal()
+    for _ in range(rng.randint(1, 3) if seed % 2 else rng.choice((0, 0, 1))):
+        sim.at(rng.uniform(start, min(end, start + 50))).restart("registry")
+    sim.at(end).heal()
+    jump = rng.choice((-1, 1)) * log_uniform(rng, 1, 3600)  # Of the time of day.
+    sim.at(rng.uniform(10, 70)).step_clock(rng.choice(("registry", "gateway")), jump)
     return sim
 
 
 FAULTS_SWEEP = Sweep(
-    random_faults, 100.0, (ListsConverge, CrashedInstancesLeave), aimed=True
+    random_faults,
+    100.0,
+    (ListsConverge, CrashedInstancesLeave),
+    aimed=True,
+    asynchronous=True,
 )
-CHURN_SWEEP = Sweep(churn, 75.0, (RepliesAreComplete, ListsConverge))
+CHURN_SWEEP = Sweep(churn, 75.0, (WatchHasNoGaps, ListsConverge))

@@ -74,6 +74,10 @@ def deterministic(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]
     members = random_members(rng)
     keys = rng.sample(KEYS, 100)
     one, other = build(members), build(members[::-1])
+    for key in keys:
+        if (owner := one.owner(key)) not in list(one.members):
+            yield f"with {weights(one)}, the owner of {key!r} is {owner!r}, not a node"
+            return
     if found := invariants.deterministic(one.owners(keys), other.owners(keys), keys):
         yield f"with {weights(one)}, added in opposite orders, {found}"
     # A browser cannot start a second process, so give a copy another built-in hash.
@@ -103,15 +107,19 @@ def balanced(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
         yield f"with {weights(placement)}, {found}"
     nodes = list(placement.members)
     owners = [modulo_owner(key, nodes) for key in KEYS]
+    if strangers := [owner for owner in owners if owner not in nodes]:
+        yield f"modulo_owner returns {strangers[0]!r}, which is not one of {nodes}"
     if (most := max(map(owners.count, nodes))) > 2 * len(KEYS) / len(nodes):
         yield f"modulo_owner gives {most} of {len(KEYS)} keys to one of {nodes}"
 
 
 @invariant("The replicas of a key are on different nodes.")
 def distinct_replicas(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]:
-    """Ask for three replicas, which may take every node."""
+    """Ask for any number of replicas, up to one on every node."""
     placement = build(random_members(rng))
-    if found := invariants.distinct_replicas(placement, rng.sample(KEYS, 200), 3):
+    keys = rng.sample(KEYS, 100)
+    count = rng.randint(2, len(placement.members))
+    if found := invariants.distinct_replicas(placement, keys, count):
         yield f"with {weights(placement)}, {found}"
 
 
@@ -122,7 +130,7 @@ def violations(build: Build, seed: int) -> list[str]:
 
 def random_tokens(rng: Random) -> list[tuple[int, str]]:
     """Return the positions and nodes of a few tokens."""
-    nodes = rng.choices("ABCD", k=rng.randint(1, 5))
+    nodes = rng.choices(("A", "B", "C", "E2"), k=rng.randint(1, 6))  # E2 is not E.
     return [(rng.choice(POSITIONS), node) for node in nodes]
 
 
@@ -131,6 +139,7 @@ def ring_of(tokens: Iterable[tuple[int, str]]) -> Ring:
     ring = Ring()
     for position, node in tokens:
         ring.add_token(position, node)
+        ring.owner(KEYS[0])  # If the ring caches its answers, they must not go stale.
     return ring
 
 
@@ -141,6 +150,11 @@ def history_independent(rng: Random) -> Iterator[str]:
     history = [*((at, "E") for at in rng.sample(POSITIONS, 2)), *reversed(tokens)]
     one, other = ring_of(tokens), ring_of(history)
     other.remove_node("E")
+    if (mine := one.owner(KEYS[0])) != (theirs := other.owner(KEYS[0])):
+        yield (
+            f"{KEYS[0]!r} is on {mine} after adding {tokens}, but on {theirs} after "
+            f"adding {history} and removing E"
+        )
     count = len({node for _, node in tokens})
     for at in POSITIONS:
         first, second = (ring.preference_list(at, count) for ring in (one, other))
@@ -148,6 +162,23 @@ def history_independent(rng: Random) -> Iterator[str]:
             yield (
                 f"position {at} is on {first} after adding {tokens}, but on {second} "
                 f"after adding {history} and removing E"
+            )
+
+
+@invariant("A preference list has the requested number of nodes, including the owner.")
+def complete_replicas(rng: Random) -> Iterator[str]:
+    """Try every replication factor that a small ring allows."""
+    tokens = sorted(random_tokens(rng))
+    ring = ring_of(tokens)
+    nodes = {node for _, node in tokens}
+    at = rng.choice(POSITIONS)
+    owner = ring.owner_at(at)
+    for count in range(1, len(nodes) + 1):
+        found = ring.preference_list(at, count)
+        if len(found) != count or len(nodes & set(found)) < count or owner not in found:
+            yield (
+                f"with the tokens {tokens}, position {at} belongs to {owner}, and "
+                f"preference_list({at}, {count}) returns {found}"
             )
 
 
@@ -173,4 +204,4 @@ def exact_transfers(rng: Random) -> Iterator[str]:
 
 PROPERTIES = (deterministic, monotone, balanced, distinct_replicas)
 CLUSTER_SWEEP = input_sweep(*PROPERTIES)
-TOKEN_SWEEP = input_sweep(history_independent, exact_transfers)
+TOKEN_SWEEP = input_sweep(history_independent, exact_transfers, complete_replicas)

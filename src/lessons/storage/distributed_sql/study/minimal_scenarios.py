@@ -7,8 +7,8 @@ from math import inf
 from random import Random
 from typing import Any, ClassVar
 
-from lessons.check import Delivers, Sweep, invariant, variant
-from lessons.check.sweeps.liveness import eventually
+from lessons.check import Delivers, Sweep, invariant, log_uniform, variant
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.distributed_sql import (
     SHARDS,
     Account,
@@ -27,6 +27,7 @@ from lessons.sim import Constant, Link, LogNormal, Simulation, State, script
 OWNERS = {1: "alice", 2: "bob", 3: "bob", 4: "carol"}
 TOTAL = 400
 LATENCY = 0.01
+LONGEST_OUTAGE = 60.0  # Seconds.
 PATIENCE = 15.0  # Seconds for which a check waits for progress.
 CONSTANT_LATENCY = Link(Constant(LATENCY))
 INITIAL: Pairs = {
@@ -212,6 +213,7 @@ def accounts_at(sim: Simulation, time: float) -> dict[int, Account]:
 @invariant("The answers and the rows reflect exactly the committed transactions.")
 def ResultsMatchCommits(sim: Simulation) -> Iterator[str]:
     """Compare with a serial run, since no writer here reads a row that it leaves."""
+    finish_plan(sim, settle=1.0)
     committed = commit_times(sim)
     for start, request, answer in transactions(sim):
         match request:
@@ -242,7 +244,9 @@ def TransactionsSucceed(sim: Simulation) -> Iterator[str]:
 
 def NothingStaysPrepared(sim: Simulation) -> list[str]:
     """In the end, no shard is waiting for an outcome."""
-    eventually(sim, lambda: not still_prepared(sim), within=PATIENCE, every=1.0)
+    eventually(
+        sim, lambda: not still_prepared(sim), within=PATIENCE + sim.now, every=1.0
+    )
     return still_prepared(sim)
 
 
@@ -291,23 +295,31 @@ def random_requests(rng: Random) -> tuple[str, str]:
 
 
 def random_run(seed: int | str, design: type[Any] = Shard) -> Simulation:
-    """Run random transactions with lost messages, a pause, and a crash for good."""
+    """Run random transactions with lost messages, outages, and a crash for good."""
     rng = Random(seed)
     link = Link(LogNormal(0.007, rng.choice((0.5, 1.0))), loss=0.02)
     sim = bank(design, seed, link, AuditedServer)
-    for _ in range(8):
-        time = rng.random()
+    period = log_uniform(rng, 0.3, 1.5)
+    for _ in range(rng.randint(3, 12)):
+        time = rng.uniform(0, period)
         for request in random_requests(rng):
             sim.apply(script(f"{time:.3f} {rng.choice(['n1', 'n2'])} {request}"))
             time += 0.1 * rng.random()
-    paused = rng.random()
-    sim.at(paused).pause("n2")
-    sim.at(paused + 0.2 * rng.random()).resume("n2")
-    crash = rng.random()
-    sim.at(crash).crash("n1")
-    if rng.random() < 0.3:  # The first attempts to resolve a transaction fail.
-        sim.at(crash).isolate(SHARDS[0])
-        sim.at(crash + 0.3).heal()
+    writes = [a for a in sim.planned if a.args["operation"] in ("transfer", "give")]
+    # Each fault strikes while a transaction is likely to be committing.
+    for fault in rng.sample(("pause", "crash", "isolate"), rng.randint(1, 3)):
+        write = rng.choice(writes)
+        server = write.args["client"]
+        start = write.at + rng.uniform(0.04, 0.12)
+        end = start + log_uniform(rng, 0.05, LONGEST_OUTAGE)
+        if fault == "pause":
+            sim.at(start).pause(server)
+            sim.at(end).resume(server)
+        elif fault == "crash":
+            sim.at(start).crash(server)
+        else:
+            sim.at(start).isolate(rng.choice(SHARDS))
+            sim.at(end).heal()
     return sim
 
 
@@ -326,7 +338,8 @@ MINIMAL_SWEEP = Sweep(
     random_run,
     4.0,
     (ResultsMatchCommits, NothingStaysPrepared),
-    work=Delivers("Outcome"),
+    work=Delivers("Prepare"),
+    asynchronous=True,
 )
 CALM_SWEEP = Sweep(
     calm_run, 7.0, (ResultsMatchCommits, TransactionsSucceed), work=Delivers("Outcome")

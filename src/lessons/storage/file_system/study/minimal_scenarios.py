@@ -2,16 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator, Sequence
+from collections.abc import Sequence
 from dataclasses import replace
-from itertools import zip_longest
 from random import Random
 from string import ascii_lowercase
 from typing import ClassVar
 from zlib import crc32
 
 from lessons.check import Sweep, invariant, with_mixin
-from lessons.check.sweeps.liveness import eventually
+from lessons.check.observing import request_in_hand
 from lessons.minimal.file_system import (
     CHUNK_SIZE,
     TIMEOUT,
@@ -109,16 +108,13 @@ class WatchedServer(ChunkServer):
         self.primary_for[write.chunk.handle] = write.chunk.version
         return await super().replicate(write)
 
-    def on_read(self, sender: str, request: Read) -> None:
-        """Note the chunk, in case the read is answered."""
-        self.reading = request.handle
-        super().on_read(sender, request)
-
     def reply(self, message: object) -> None:
         """Record the version from which a read is served."""
-        if isinstance(message, Data):
+        _, request = request_in_hand(self)
+        if isinstance(request, Read) and isinstance(message, Data):
             count, _, _ = self.served
-            self.served = (count + 1, self.reading, self.load(self.reading).version)
+            version = self.load(request.handle).version
+            self.served = (count + 1, request.handle, version)
         super().reply(message)
 
 
@@ -311,91 +307,15 @@ def trial(seed: int | str, design: type[ChunkServer] = ChunkServer) -> Simulatio
         disk=DiskModel(keep=0.0),
         invariants=(*INVARIANTS, ReadsMatchWrites),
     )
-    sim.add("master", WatchedMaster, servers=SERVERS)
-    sim.add(SERVERS, with_mixin(design, WatchedServer))
     rng = Random(f"nearest/{seed}")
+    servers = SERVERS[: rng.choice((2, 3, 4, 4))]
+    sim.add("master", WatchedMaster, servers=servers)
+    sim.add(servers, with_mixin(design, WatchedServer))
     for name in NEAREST:
-        sim.add(name, RandomClient, nearest=rng.choice(SERVERS))
+        sim.add(name, RandomClient, nearest=rng.choice(servers))
     kinds = ("crash", "pause", "partition", "one_way")
     sim.inject_random_faults(Nemesis(kinds, every=0.5, duration=0.8), 2.0)
     return sim
 
 
-#: Races that random faults rarely produce. Each follows Alice's write of "old", and a
-#: read by which Bob caches the chunk's locations. Heartbeats are 108 ms apart.
-RACES = (
-    # A lease reaches c3 during a pause, and has expired when c3 resumes.
-    "0.11 pause c3; 0.15 alice write; 0.9 bob read; 0.92 resume c3",
-    # c3's clock is slow, and the master leaves it out as early as it may.
-    "0.1 drift_clock c3 0.905; 0.12 cut c3 master; 0.12 cut c2 c3; 0.513 alice write;"
-    "0.63 bob read",
-    # c3 renews its lease while the master is leaving it out.
-    "0.09 pause c3; 0.5 alice write; 0.604 resume c3; 0.65 bob read",
-    # The master forgets c3's lease in a crash.
-    "0.12 cut c3 master; 0.12 cut c2 c3; 0.13 restart master; 0.2 alice write;"
-    "0.45 bob read",
-    # c3 is stale, and restarts without hearing from the master.
-    "0.1 crash c3; 0.15 alice write; 0.8 cut c3 master; 0.8 restart c3; 0.81 bob read",
-    # c3 misses a mutation, and then receives the next one of the same version.
-    "0.1 alice write; 0.125 cut c1 c3; 0.125 cut alice master; 0.14 heal;"
-    "0.14 cut alice master; 0.2 bob write 4 x; 0.5 heal",
-    # Alice's first attempt arrives after her retry and her next write.
-    "0.1 alice write; 0.126 delay alice c1 4 0.4; 0.35 alice write 0 two; 0.6 bob read",
-    # Bob has to look the chunk up again at a master that has lost power.
-    "0.15 restart master; 0.3 restart bob; 0.35 bob read",
-    # Only c3 adopts version 2, and is left out when the master tries again.
-    "0.1 cut c3 master; 0.1 cut master c1; 0.1 cut master c2; 0.1 cut c2 c3;"
-    "0.3 alice write; 0.45 isolate c3; 0.46 restart master; 0.46 pause alice;"
-    "0.47 heal; 0.47 isolate c3; 1 resume alice; 1.1 heal; 1.35 bob read",
-    # Every server loses power after an acknowledged write.
-    "0.1 alice write; 0.2 restart c1; 0.2 restart c2; 0.2 restart c3;"
-    "0.2 restart master; 0.3 alice write 4 x; 0.6 bob read",
-    # Two servers fail for good, one after the other.
-    "0.1 crash c1; 0.1 alice write; 0.8 crash c3; 0.8 alice write 0 two; 0.9 bob read",
-)
-
-
-def race(seed: int) -> Simulation:
-    """Run one of ``RACES``. Later seeds repeat them with slightly different timing."""
-    repetition, index = divmod(seed, len(RACES))
-    rng = Random(seed)
-    sim = cluster(seed, servers=SERVERS[:3])
-    sim.apply(script("0.01 alice write 0 old; 0.08 bob read 0 3"))
-    delay = 0.0
-    for action in script(RACES[index]):
-        delay += rng.uniform(0, 0.01) if repetition else 0
-        sim.apply([replace(action, at=action.at + delay)])
-    return sim
-
-
-@invariant("A read finds the writes that were acknowledged before it began.")
-def AcknowledgedWritesSurvive(sim: Simulation) -> Iterator[str]:
-    """Compare the reads with a model, until two operations overlap."""
-    model = bytearray(MAX_FILE_SIZE)
-    history = sorted(sim.history(), key=lambda op: op.called)
-    for op, following in zip_longest(history, history[1:]):
-        if op.returned is None or (following and following.called < op.returned):
-            return
-        if op.name == "write":
-            offset, text = op.args
-            model[offset : offset + len(text)] = text.encode()
-        else:
-            offset, _ = op.args
-            expected = as_text(bytes(model[offset : offset + len(op.value)]))
-            if op.value != expected:
-                yield f"{op.client} reads “{op.value}” instead of “{expected}”"
-
-
-def OperationsComplete(sim: Simulation) -> list[str]:
-    """Reads and writes complete while the master and a current replica are up."""
-
-    def waiting() -> list[str]:
-        pending = [op for op in sim.trace.history() if op.returned is None]
-        return [f"{op.client}'s {op.name} is still waiting" for op in pending]
-
-    eventually(sim, lambda: not waiting(), within=15.0, every=0.5)
-    return waiting()
-
-
-RACE_SWEEP = Sweep(race, 1.5, (AcknowledgedWritesSurvive, OperationsComplete))
-SWEEP = Sweep(trial, 2.0, ClientsFinish, name="minimal", aimed=True)
+SWEEP = Sweep(trial, 2.0, ClientsFinish, name="minimal", aimed=True, asynchronous=True)

@@ -2,14 +2,15 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator
-from functools import partial
+from collections.abc import Callable, Iterator, Sequence
+from functools import lru_cache, partial
 from random import Random
 from typing import cast
 
-from lessons.check import input_sweep, invariant
+from lessons.check import Sweep, invariant, log_uniform
 from lessons.minimal.storage_engine import LsmTree
 from lessons.node import Disk, MemoryDisk
+from lessons.sim import Simulation
 from lessons.storage.storage_engine import EngineOptions, WriteBatch
 from lessons.storage.storage_engine.study.checks.audit import PowerCutCheck
 from lessons.storage.storage_engine.study.checks.workload import (
@@ -17,6 +18,8 @@ from lessons.storage.storage_engine.study.checks.workload import (
     ModelTester,
 )
 from lessons.storage.storage_engine.study.view import as_text
+
+KEYS = ("a", "ab", "b", "B", "c", "d", "é", "9", "10")
 
 
 class _Adapter:
@@ -59,12 +62,12 @@ def as_engine(tree_class: type[LsmTree], **sizes: int) -> EngineClass:
     return cast(EngineClass, partial(_Adapter, tree_class, sizes=sizes))
 
 
-def random_script(seed: int, length: int = 10) -> str:
+def random_script(seed: int, length: int = 10, keys: Sequence[str] = "abcd") -> str:
     """Return random writes, flushes and compactions in ``ModelTester``'s format."""
     rng = Random(seed)
     steps = []
     for number in range(length):
-        key = rng.choice("abcd")
+        key = rng.choice(keys)
         weights = {
             f"put {key} {number}": 4,
             f"put_unsynced {key} {number}": 2,
@@ -78,20 +81,27 @@ def random_script(seed: int, length: int = 10) -> str:
     return "; ".join(steps)
 
 
-def _shortest_failure(script: str, failure: Callable[[str], str | None]) -> str | None:
-    """Describe how a script fails, after removing the steps that are not needed."""
-    if not failure(script):
-        return None
+def _shortest(script: str, fails: Callable[[str], object]) -> str:
+    """Remove the steps without which a script still fails."""
     steps = script.split("; ")
     for index in reversed(range(len(steps))):
         fewer = steps[:index] + steps[index + 1 :]
-        if fewer and failure("; ".join(fewer)):
+        if fewer and fails("; ".join(fewer)):
             steps = fewer
-    return failure("; ".join(steps))
+    return "; ".join(steps)
 
 
-def _wrong_read(script: str) -> str | None:
-    tester = ModelTester(as_engine(LsmTree), MemoryDisk())
+def _random_engine(rng: Random) -> tuple[EngineClass, str]:
+    """Return the listing's tree, often with other sizes, and words that name those."""
+    if rng.random() < 0.5:
+        return as_engine(LsmTree), ""
+    memtable_size, max_tables = rng.choice((1, 2, 8)), rng.choice((1, 2, 12))
+    engine = as_engine(LsmTree, memtable_size=memtable_size, max_tables=max_tables)
+    return engine, f"with {memtable_size=} and {max_tables=}, "
+
+
+def _wrong_read(engine: EngineClass, script: str) -> str | None:
+    tester = ModelTester(engine, MemoryDisk())
     for step in script.split("; "):
         tester.do(step)
         if any(tester.violations()):
@@ -106,37 +116,64 @@ def _wrong_read(script: str) -> str | None:
     return None
 
 
-def _wrong_recovery(script: str, twice: bool = False) -> str | None:
-    result = PowerCutCheck(script, twice=twice).run(as_engine(LsmTree))
-    if not result.invariant:
-        return None
-    return (
-        f"after “{script}” and a power cut ({result.crash}), {result.reason}, which "
-        f"breaks {result.invariant}"
-    )
-
-
 @invariant("Reads return what a dictionary would return after the same writes.")
-def MatchesModel(rng: Random) -> str | None:
+def MatchesModel(sim: Simulation) -> str | None:
     """Compare all reads with the model after each step of a long script."""
-    return _shortest_failure(random_script(rng.getrandbits(32), 40), _wrong_read)
+    rng = sim.world.rng_for("reads")
+    engine, sizes = _random_engine(rng)
+    length = round(log_uniform(rng, 20, 80))
+    keys = rng.sample(KEYS, rng.randint(2, len(KEYS)))
+    script = random_script(rng.getrandbits(32), length, keys)
+    failure = partial(_wrong_read, engine)
+    return failure(script) and f"{sizes}{failure(_shortest(script, failure))}"
 
 
-@invariant("Durable, PrefixConsistent and Recoverable hold after any power cut.")
-def SurvivesPowerCuts(rng: Random) -> str | None:
-    """Try every pair of cuts in a short script, and every cut in a longer one."""
-    short = f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}"
-    longer = random_script(rng.getrandbits(32))
-    failure = _wrong_recovery(short, twice=True)
-    return failure or _shortest_failure(longer, _wrong_recovery)
+@lru_cache(maxsize=1)  # Three properties share one search.
+def _wrong_recoveries(sim: Simulation) -> dict[str, str]:
+    """Try every pair of cuts in a short script, and every cut in a longer one.
+
+    Returns:
+        The first violation, if there is one, under the name of its invariant.
+    """
+    rng = sim.world.rng_for("power cuts")
+    script = f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}"
+    result = PowerCutCheck(script, twice=True).run(as_engine(LsmTree))
+    sizes = ""
+    if not result.invariant:
+        engine, sizes = _random_engine(rng)
+        script = random_script(rng.getrandbits(32), rng.randint(4, 12))
+        if not PowerCutCheck(script)(engine):
+            return {}
+        script = _shortest(script, lambda steps: PowerCutCheck(steps)(engine))
+        result = PowerCutCheck(script).run(engine)
+    cut = f"after “{script}” and a power cut ({result.crash})"
+    return {result.invariant: f"{sizes}{cut}, {result.reason}"}
 
 
-def SpaceIsReclaimed(rng: Random) -> str | None:
+@invariant("A batch that was acknowledged as synced is never undone, even by a crash.")
+def Durable(sim: Simulation) -> str | None:
+    """Look for a power cut that loses an acknowledged batch."""
+    return _wrong_recoveries(sim).get("Durable")
+
+
+@invariant("After a crash, the contents are the result of the first n batches.")
+def PrefixConsistent(sim: Simulation) -> str | None:
+    """Look for a power cut that leaves a state which never existed."""
+    return _wrong_recoveries(sim).get("PrefixConsistent")
+
+
+@invariant("The engine can be opened after any crash.")
+def Recoverable(sim: Simulation) -> str | None:
+    """Look for a power cut after which recovery raises an error."""
+    return _wrong_recoveries(sim).get("Recoverable")
+
+
+def SpaceIsReclaimed(sim: Simulation) -> str | None:
     """The files stop growing when the same two keys are overwritten again and again."""
     disk = MemoryDisk()
     open_tree = partial(LsmTree, disk, memtable_size=4, max_tables=2)
     tree = open_tree()
-    restarts = rng.random() < 0.5
+    restarts = sim.world.rng_for("restarts").random() < 0.5
     sizes = []
     for number in range(100, 200):
         tree = open_tree() if restarts else tree
@@ -148,4 +185,13 @@ def SpaceIsReclaimed(rng: Random) -> str | None:
     return None
 
 
-SCRIPT_SWEEP = input_sweep(MatchesModel, SurvivesPowerCuts, SpaceIsReclaimed)
+SCRIPT_SWEEP = Sweep(
+    Simulation,
+    final_checks=(
+        MatchesModel,
+        Durable,
+        PrefixConsistent,
+        Recoverable,
+        SpaceIsReclaimed,
+    ),
+)

@@ -32,14 +32,23 @@ def find_order(
     left: Sequence[Committed], rows: Rows, final: Rows | None = None
 ) -> list[Committed] | None:
     """Search for a serial order with the same reads, and ``final`` rows if given."""
-    if not left:
-        return [] if final in (None, rows) else None
-    for index, tx in enumerate(left):
-        if (after := replay(tx, rows)) is not None:
-            rest = find_order([*left[:index], *left[index + 1 :]], after, final)
-            if rest is not None:
-                return [tx, *rest]
-    return None
+    # Blind writes reach the same state in many orders, so we try each state once.
+    tried: set[object] = set()
+
+    def search(waiting: list[int], rows: Rows) -> list[Committed] | None:
+        if not waiting:
+            return [] if final in (None, rows) else None
+        if (state := (tuple(waiting), frozenset(rows.items()))) in tried:
+            return None
+        tried.add(state)
+        for index in waiting:
+            if (after := replay(left[index], rows)) is not None:
+                rest = search([each for each in waiting if each != index], after)
+                if rest is not None:
+                    return [left[index], *rest]
+        return None
+
+    return search(list(range(len(left))), rows)
 
 
 def by_timestamp(state: State) -> list[Committed]:

@@ -1,5 +1,7 @@
 """The bank's servers, and runs with scripted or random message delays."""
 
+from random import Random
+
 from lessons.agreement.isolation.study.checks.invariants import (
     ConsistentSnapshot,
     Progress,
@@ -15,7 +17,7 @@ from lessons.agreement.isolation.study.checks.workload import (
     RandomTeller,
     Teller,
 )
-from lessons.check import Sweep, invariant, variant, with_mixin
+from lessons.check import Sweep, invariant, log_uniform, variant, with_mixin
 from lessons.minimal.isolation import (
     LockingShard,
     LockingTransaction,
@@ -108,10 +110,30 @@ def is_correct(seed: int, design: Design = Shard) -> bool:
 
 
 def random_steps(seed: int, design: Design = Shard) -> Simulation:
-    """Three clients read and write at random, and a few messages are very slow."""
+    """Three clients read and write at random, and a few messages are very slow.
+
+    Each client has its own habits, and one node may pause for up to 100 s.
+    """
+    rng = Random(seed)
     sim = Simulation(seed, network=Link(LogNormal(0.01, 1.2)))
     add_servers(sim, design)
-    sim.add(CLIENTS, RandomCustomer, protocol=transaction_for(design))
+    highest_key = rng.choice((2, 3, 3, 5))
+    for name, transactions in zip(
+        CLIENTS, rng.sample((2, 2, rng.randint(2, 8)), 3), strict=True
+    ):
+        customer = variant(
+            RandomCustomer,
+            transactions=transactions,
+            highest_key=highest_key,
+            max_steps=rng.randint(2, 4),
+            read_share=rng.choice((0.2, 0.5, 0.5, 0.8)),
+        )
+        sim.add(name, customer, protocol=transaction_for(design))
+    if rng.random() < 0.5:
+        name = rng.choice((*CLIENTS, *sim.kinds))
+        start = rng.uniform(0.05, 0.3)
+        sim.at(start).pause(name)
+        sim.at(start + log_uniform(rng, 0.1, 100.0)).resume(name)
     return sim
 
 
@@ -148,4 +170,4 @@ SWEEPS = {
     "minimal_locks": Sweep(random_steps, None, CHECKS, {"design": LockingShard}),
     "minimal_slow": Sweep(slow_commits, None, CHECKS),
 }
-LISTING_SWEEPS = {"minimal": 150, "minimal_locks": 100, "minimal_slow": 50}
+LISTING_SWEEPS = {"minimal": 130, "minimal_locks": 90, "minimal_slow": 50}

@@ -2,6 +2,7 @@
 
 from typing import Any
 
+from lessons.check import log_uniform
 from lessons.minimal.isolation import Aborted, Rows, Transaction
 from lessons.node import Client, message
 
@@ -134,14 +135,18 @@ class RandomTeller(Teller):
 class RandomCustomer(RandomTeller):
     """Mixes reads and writes freely, including blind writes and reads of its own."""
 
+    highest_key = 3
+    max_steps = 3
+    read_share = 0.5
+
     async def random_transaction(self) -> None:
-        """Take up to three steps on the keys 1 to 3."""
-        for _ in range(self.rng.randint(1, 3)):
-            keys = self.rng.choices(range(1, 4), k=2)
-            if self.rng.random() < 0.5:
+        """Take a few steps. Some of them empty an account."""
+        for _ in range(self.rng.randint(1, self.max_steps)):
+            keys = self.rng.choices(range(1, self.highest_key + 1), k=2)
+            if self.rng.random() < self.read_share:
                 await self.read(*sorted(keys))
             else:
-                await self.write(keys[0], self.rng.randrange(1000))
+                await self.write(keys[0], max(0, self.rng.randrange(-100, 1000)))
         await self.commit()
 
     async def ask_reset(self) -> None:
@@ -183,5 +188,5 @@ class HesitantCustomer(BriefCustomer):
     async def call(self, to: str, message: Any, timeout: float | None = None) -> Any:
         """Delay a request to the oracle, unless it begins a transaction."""
         if to == "oracle" and self.status.startswith("began"):
-            await self.sleep(0.2)
+            await self.sleep(log_uniform(self.rng, 0.1, 100.0))
         return await super().call(to, message, timeout)

@@ -170,6 +170,13 @@ SWEEPS = {
         final_checks=minimal_scenarios.LockIsHandedOver,
         aimed=True,
         work=Succeeds("write"),
+        asynchronous=True,
+    ),
+    "minimal_steps": Sweep(
+        minimal_scenarios.random_steps,
+        0.5,
+        minimal_scenarios.ReadsMatchWrites,
+        work=Succeeds("acquire"),
     ),
     "contention": Sweep(
         contention,
@@ -189,4 +196,4 @@ SWEEPS = {
         work=Changes("report"),
     ),
 }
-LISTING_SWEEPS = {"minimal": 80}
+LISTING_SWEEPS = {"minimal_steps": 130, "minimal": 30}

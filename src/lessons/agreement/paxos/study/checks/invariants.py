@@ -47,6 +47,9 @@ class LastingAgreement:
     def __call__(self, state: State) -> str | None:
         """Compare the present outcomes with all earlier ones."""
         self.values |= outcomes(state)
+        for node in state.values():
+            if "returned_values" in node:
+                self.values.update(node.returned_values)
         return disagreement(self.values)
 
 

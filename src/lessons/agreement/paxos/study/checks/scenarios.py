@@ -12,8 +12,11 @@ from lessons.agreement.paxos.study.checks.invariants import (
     LastingAgreement,
     Termination,
     TotalOrder,
+    outcomes,
 )
 from lessons.agreement.paxos.study.checks.workload import (
+    CUSTOMERS,
+    AnsweringProposer,
     BusyClient,
     EagerProposer,
     ExploredAcceptor,
@@ -23,14 +26,14 @@ from lessons.agreement.paxos.study.checks.workload import (
     WatchedProposer,
 )
 from lessons.check import Sweep, log_uniform, with_mixin
-from lessons.minimal.paxos import Acceptor, Proposer
+from lessons.minimal.paxos import Acceptor, Proposer, Vote
 from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
 
 ACCEPTORS = ("a1", "a2", "a3")
 PROPOSERS = ("p1", "p2")
 SERVERS = ("s1", "s2", "s3")
 TIMEOUT = Proposer(ACCEPTORS, PROPOSERS).timeout
-BALLOT_TIMES = tuple(0.01 + 0.03 * number for number in range(6))
+PHASE = 0.015  # Seconds for one round trip of a planned ballot.
 LONGEST_OUTAGE = 60.0  # Seconds.
 INVARIANTS = (ConsensusAgreement, ConsensusValidity)
 SWEEP_INVARIANTS = (LastingAgreement, ConsensusValidity)
@@ -151,7 +154,7 @@ def contention(seed: int, design: Design = Proposer) -> Simulation:
 
 
 def changing_quorums(seed: int) -> Simulation:
-    """Each phase of each ballot reaches other acceptors. A minority then stays down."""
+    """Each phase of each ballot reaches other acceptors."""
     rng = Random(seed)
     acceptors = random_acceptors(rng)
     sim = Simulation(
@@ -162,50 +165,99 @@ def changing_quorums(seed: int) -> Simulation:
     )
     # A retry would disturb the ballots that we plan.
     options: dict[str, Any] = {"acceptors": acceptors, "timeout": 3 * TIMEOUT}
-    add_nodes(sim, Proposer, WatchedProposer, PROPOSERS, PROPOSERS, **options)
-    plan_ballots(sim, rng, acceptors)
-    end = BALLOT_TIMES[-1] + 0.03
-    sim.at(end).heal()
-    for acceptor in rng.sample(acceptors, (len(acceptors) - 1) // 2):
-        sim.at(end).crash(acceptor)
+    add_nodes(sim, Proposer, AnsweringProposer, PROPOSERS, PROPOSERS, **options)
+    end = plan_ballots(sim, rng, acceptors)
     for proposer in PROPOSERS:
-        sim.at(end).crash(proposer)
-    later = end + log_uniform(rng, 0.01, LONGEST_OUTAGE)
-    survivor = rng.choice(PROPOSERS)
-    sim.at(later).restart(survivor)
-    sim.at(later + 0.01).ask(survivor, "propose")
+        sim.at(end).pause(proposer)
     return sim
 
 
-def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> None:
-    """Let the proposers take turns, and usually avoid the acceptors that just voted.
+def AnyMajorityDecides(sim: Simulation) -> str | None:
+    """A proposer decides with the help of any majority of the acceptors.
 
-    Early ballots get few votes, so that the acceptors come to hold different ones. Each
-    seed has its own rates of restarts and of late messages.
+    We take the majority that knows least about the outcome so far, because it is the
+    most likely to contradict that outcome.
+    """
+    rng = sim.world.rng_for("last ballot")
+    sim.run(sim.now + log_uniform(rng, 0.01, LONGEST_OUTAGE))
+    acceptors = [node.name for node in sim.state.watching("votes")]
+    known = outcomes(sim.state)
+    for name in rng.choice(((), acceptors)):
+        sim.faults.restart(name)
+
+    def support(name: str) -> int:
+        acceptor: Any = sim.node(name)
+        vote: Vote = acceptor.vote or Vote(0, "")
+        return vote.ballot if vote.value in known else -vote.ballot
+
+    for name in sorted(acceptors, key=support)[len(acceptors) // 2 + 1 :]:
+        sim.faults.crash(name)
+    loser = min(PROPOSERS, key=lambda name: CUSTOMERS[name] in known)
+    sim.faults.heal()
+    sim.faults.resume(loser)
+    if sim.state[loser].decision is not None:
+        sim.faults.restart(loser)
+    sim.faults.ask(loser, "propose")
+    sim.at(sim.now + 0.001).replay_messages(rng.choice((1, 20)), loser)
+    sim.run(sim.now + 5.0)
+    return f"{loser} has not decided" if sim.state[loser].decision is None else None
+
+
+def random_phases(rng: Random, ballots: int) -> list[tuple[int, int]]:
+    """Return each ballot's number with phase 1 and 2. Its successor may overtake it."""
+    phases: list[tuple[int, int]] = []
+    overtaken = rng.choice((ballots - 2, rng.randrange(ballots - 1), None, None))
+    for number in range(ballots):
+        phases += [(number, 1), (number, 2)]
+    if overtaken is not None:
+        position = phases.index((overtaken, 2))
+        phases.insert(position + rng.choice((1, 2, 2)), phases.pop(position))
+    return phases
+
+
+def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> float:
+    """Let the proposers take turns, and return the time at which they have finished.
+
+    A proposer is paused between its phases. Early ballots get few votes, and most
+    phases avoid the acceptors that the previous ones reached, so that quorums barely
+    overlap. Each seed has its own rates of restarts and of repeated messages.
     """
     majority = len(acceptors) // 2 + 1
-    restarts, replays = rng.choice(((0.0, 0.0), (0.0, 0.7), (0.0, 0.7), (0.7, 0.2)))
-    failures = rng.randint(0, 3)
+    restarts, replays = rng.choice(((0.0, 0.0), (0.0, 0.0), (0.0, 0.8), (0.7, 0.0)))
+    ballots = rng.choice((2, 2, 3, 3, 4, 4))
+    failures = ballots - rng.choice((0, 1, 1, 2))
+    phases = random_phases(rng, ballots)
+    skips_prepare = rng.random() < (0.1 if phases == sorted(phases) else 0.6)
+    surplus = rng.choice(((0,), (0,), (0,), (0, -1), (0, 2)))  # Over a majority.
+    proposers = rng.sample(PROPOSERS, 2)
+    reached: list[str] = []
     voters: list[str] = []
-    for number, start in enumerate(BALLOT_TIMES):
-        proposer = PROPOSERS[number % 2]
-        for name in (proposer, *acceptors):
+    time = PHASE
+    for number, phase in phases:
+        proposer = proposers[number % 2]
+        for name in (proposer, *acceptors) if phase == 1 else acceptors:
             if rng.random() < restarts:
-                sim.at(start - 0.002).restart(name)
+                sim.at(time).restart(name)
         order = rng.sample(acceptors, len(acceptors))
-        if rng.random() < 0.8:
-            order.sort(key=voters.__contains__)
-        quorum = order[: majority + rng.choice((-1, 0, 0, 0, 0, 0, 0, 1))]
-        if rng.random() < 0.5:
-            rng.shuffle(order)
-        voters = order[: majority - 1 if number < failures else majority]
-        sim.at(start).ask(proposer, "propose")
-        # Only the proposer hears of the votes, so its rival has to try again.
-        for time, reached in ((start - 0.001, quorum), (start + 0.012, voters)):
-            sim.at(time).heal()
-            sim.at(time).partition([proposer, *reached])
-        if rng.random() < replays:
-            sim.at(start + rng.choice((0.001, 0.001, 0.013))).replay_messages(40)
+        if rng.random() < 0.85:
+            avoided = reached if phase == 2 and skips_prepare else voters
+            order.sort(key=avoided.count)
+        if phase == 1:
+            reached = order[: majority + rng.choice(surplus)]
+        else:
+            reached = order[: majority - (number < failures)]
+            voters = voters + reached * (number + 1)  # Recent votes weigh more.
+        sim.at(time).heal()
+        sim.at(time).partition([proposer, *reached])
+        if phase == 1:
+            sim.at(time).ask(proposer, "propose")
+            if rng.random() < replays:
+                sim.at(time + 0.001).replay_messages(20, proposer)
+            sim.at(time + PHASE / 2).pause(proposer)
+        else:
+            sim.at(time).resume(proposer)
+        time += PHASE
+    return time
 
 
 def log_cluster(design: type[MultiPaxosServer] = MultiPaxosServer) -> Simulation:
@@ -258,12 +310,12 @@ def coin_flips(seed: int) -> Simulation:
 
 SWEEPS = {
     "minimal": Sweep(
-        contention, until=20.0, final_checks=Termination, aimed=True, asynchronous=True
+        contention, until=10.0, final_checks=Termination, aimed=True, asynchronous=True
     ),
     "minimal_quorums": Sweep(
-        changing_quorums, until=LONGEST_OUTAGE + 5, final_checks=Termination
+        changing_quorums, until=0.2, final_checks=AnyMajorityDecides
     ),
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
-LISTING_SWEEPS = {"minimal_quorums": 200, "minimal": 25}
+LISTING_SWEEPS = {"minimal_quorums": 250, "minimal": 15}

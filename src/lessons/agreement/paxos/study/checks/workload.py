@@ -73,7 +73,7 @@ class ExploredAcceptor(VoteRecorder):
 class WatchedProposer(Proposer):
     """Proposes on request, and records its inputs."""
 
-    watched = ("ballot", "decision", "inputs")
+    watched: ClassVar[tuple[str, ...]] = ("ballot", "decision", "inputs")
 
     def start(self) -> None:
         """Recover the record."""
@@ -91,6 +91,19 @@ class WatchedProposer(Proposer):
     async def ask_propose(self) -> None:
         """Start a ballot to give the seat to this proposer's customer."""
         await self.propose(CUSTOMERS[self.name])
+
+
+class AnsweringProposer(WatchedProposer):
+    """Also records the results that ``propose`` has returned to its callers."""
+
+    watched = (*WatchedProposer.watched, "returned_values")
+    returned_values: tuple[str, ...] = ()
+
+    async def propose(self, value: str) -> str:
+        """Propose a value, and record the result."""
+        result = await super().propose(value)
+        self.returned_values += (result,)
+        return result
 
 
 class EagerProposer(WatchedProposer):

@@ -411,4 +411,4 @@ SWEEPS = {
     "minimal_rivals": RIVALS_SWEEP,
     "changes": Sweep(constant_changes, 2.8, work=Changes("voters")),
 }
-LISTING_SWEEPS = {"minimal": 8, "minimal_rivals": 100}
+LISTING_SWEEPS = {"minimal": 6, "minimal_rivals": 90}

@@ -218,6 +218,14 @@ SWEEPS = {
     for name, size in {"three": 3, "five": 5}.items()
 } | {
     "minimal": minimal_scenarios.MINIMAL_SWEEP,
+    "minimal_sessions": minimal_scenarios.SESSIONS_SWEEP,
+    "minimal_leaders": minimal_scenarios.LEADERS_SWEEP,
+    "minimal_inputs": minimal_scenarios.COMMANDS_SWEEP,
     "hot_key": Sweep(hot_key, FAULT_PERIOD, (AllOperationsComplete, Linearizable)),
 }
-LISTING_SWEEPS = {"minimal": 70}
+LISTING_SWEEPS = {
+    "minimal": 35,
+    "minimal_leaders": 15,
+    "minimal_sessions": 30,
+    "minimal_inputs": 10,
+}

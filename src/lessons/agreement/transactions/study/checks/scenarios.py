@@ -31,6 +31,7 @@ from lessons.agreement.transactions.study.checks.workload import (
     Payer,
 )
 from lessons.agreement.transactions.study.minimal_scenarios import (
+    MINIMAL_CHECKS,
     busy_banks,
     interrupted_transfers,
     restarting_coordinator,
@@ -239,7 +240,7 @@ def saw_all_money(sim: Simulation) -> str | None:
 PROGRESS = (all_ended, NonTriviality)
 SWEEPS = {
     "minimal": Sweep(
-        busy_banks, 8.0, (Termination, NonTriviality), name="minimal", aimed=True
+        busy_banks, 5.5, MINIMAL_CHECKS, name="minimal", aimed=True, asynchronous=True
     ),
     "banks": Sweep(
         trial, TRIAL, PROGRESS, operations=("clients",), name="banks", aimed=True
@@ -256,9 +257,7 @@ SWEEPS = {
     "unstable": Sweep(
         unstable_coordinator, 2 * TRIAL, PROGRESS, name="unstable", aimed=True
     ),
-    "minimal_unstable": Sweep(
-        restarting_coordinator, 8.0, (Termination, NonTriviality), aimed=True
-    ),
-    "minimal_steps": Sweep(interrupted_transfers, 1.5, (Termination, NonTriviality)),
+    "minimal_unstable": Sweep(restarting_coordinator, 5.5, MINIMAL_CHECKS, aimed=True),
+    "minimal_steps": Sweep(interrupted_transfers, 1.5, MINIMAL_CHECKS),
 }
 LISTING_SWEEPS = {"minimal_steps": 80, "minimal": 20, "minimal_unstable": 5}

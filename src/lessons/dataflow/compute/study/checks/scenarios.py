@@ -19,6 +19,7 @@ from lessons.dataflow.compute import (
     SingleMaster,
     TaskSpec,
 )
+from lessons.dataflow.compute.study import minimal_scenarios
 from lessons.dataflow.compute.study.checks.invariants import INVARIANTS, AllJobsFinish
 from lessons.dataflow.compute.study.checks.metering import (
     Meter,
@@ -32,7 +33,6 @@ from lessons.dataflow.compute.study.checks.workload import (
     word_count,
 )
 from lessons.dataflow.compute.study.minimal_scenarios import (
-    JobFinishes,
     NearOptimalMakespan,
     SameWordSameReducer,
     lost_workers,
@@ -266,14 +266,21 @@ SWEEPS = {
     "resource_usage": Sweep(
         metered_trial, TRIAL, (all_done, UsageIsAccurate), aimed=True
     ),
-    "minimal": Sweep(random_faults, 6.0, JobFinishes, name="minimal", aimed=True),
-    "minimal_losses": Sweep(lost_workers, 6.0, JobFinishes),
+    "minimal": Sweep(
+        random_faults,
+        6.0,
+        minimal_scenarios.AllJobsFinish,
+        name="minimal",
+        aimed=True,
+        asynchronous=True,
+    ),
+    "minimal_losses": Sweep(lost_workers, 6.0, minimal_scenarios.AllJobsFinish),
     "minimal_inputs": input_sweep(SameWordSameReducer),
     "attempts": Sweep(failing_attempts, 2 * TRIAL + 4.0, work=Changes("left")),
     # Without faults, a job also has to finish in good time.
     "straggler": Sweep(straggler, 9.0, AllJobsFinish),
     "minimal_straggler": Sweep(
-        random_straggler, 9.0, (JobFinishes, NearOptimalMakespan)
+        random_straggler, 9.0, (minimal_scenarios.AllJobsFinish, NearOptimalMakespan)
     ),
     "mixed_sizes": Sweep(mixed_sizes, 9.5, AllJobsFinish),
 }

@@ -6,7 +6,7 @@ from typing import Any
 
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import KVServer, Limits
-from lessons.check import Succeeds, Sweep
+from lessons.check import Delivers, Succeeds, Sweep
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.message_queue.admin_client import METADATA_AGE
 from lessons.dataflow.message_queue.group_coordinator import Group
@@ -31,10 +31,13 @@ from lessons.dataflow.message_queue.study.checks.workload import (
     Writer,
 )
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
+    PHASES_END,
     AtLeastOnce,
+    NoDuplicateRecords,
     RecordsAreDelivered,
     SurvivesAnotherCrash,
     crashing_consumer,
+    failing_brokers,
     race,
     random_faults,
 )
@@ -228,7 +231,17 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": Sweep(
-        random_faults, 2.5, (AtLeastOnce, RecordsAreDelivered), aimed=True
+        random_faults,
+        2.5,
+        (AtLeastOnce, RecordsAreDelivered),
+        aimed=True,
+        asynchronous=True,
+    ),
+    "minimal_phases": Sweep(
+        failing_brokers,
+        PHASES_END + 0.3,
+        (AtLeastOnce, NoDuplicateRecords),
+        work=Delivers("Produce"),
     ),
     "minimal_races": Sweep(race, 1.8, (AtLeastOnce, SurvivesAnotherCrash)),
     "two_replicas": Sweep(
@@ -242,4 +255,9 @@ SWEEPS = {
         crashing_consumer, 3.0, (AtLeastOnce, RecordsAreDelivered), aimed=True
     ),
 }
-LISTING_SWEEPS = {"minimal_races": 18, "minimal": 35, "consumer": 10}
+LISTING_SWEEPS = {
+    "minimal_races": 9,
+    "minimal_phases": 80,
+    "minimal": 12,
+    "consumer": 8,
+}

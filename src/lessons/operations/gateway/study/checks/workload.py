@@ -107,7 +107,7 @@ class CountsCalls(Node):
         calls: The number of calls to servers, including retries and hedges.
         uptime: The seconds from the gateway's start to its latest call.
         overrun: The most seconds by which a call could outlast its request's deadline.
-        post_calls: The most calls that were made for one POST request.
+        post_calls: The most calls that were made for one POST or PATCH request.
     """
 
     watched: ClassVar[tuple[str, ...]] = (
@@ -141,7 +141,7 @@ class CountsCalls(Node):
             self.uptime = round(self.monotonic - self.started_at, 3)
             overrun = self.monotonic + message.timeout - self.deadline_of[query]
             self.overrun = max(self.overrun, round(overrun, 6))
-            if message.method == "POST":
+            if message.method in ("POST", "PATCH"):
                 self.post_calls = max(self.post_calls, self.calls_for[query])
         return await super().call(to, message, timeout)
 

@@ -171,4 +171,4 @@ SWEEPS = {
     "minimal": minimal_checks.CLUSTER_SWEEP,
     "minimal_tokens": minimal_checks.TOKEN_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 100, "minimal_tokens": 500}
+LISTING_SWEEPS = {"minimal": 50, "minimal_tokens": 500}

@@ -21,7 +21,7 @@ from lessons.sim import (
 from lessons.storage.file_system.chunkserver import ChunkServer
 from lessons.storage.file_system.client import FileClient
 from lessons.storage.file_system.master import Master
-from lessons.storage.file_system.study import minimal_scenarios
+from lessons.storage.file_system.study import minimal_scenarios, minimal_sweeps
 from lessons.storage.file_system.study.checks import naive
 from lessons.storage.file_system.study.checks.common import (
     FAULT_DURATION,
@@ -195,7 +195,8 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": minimal_scenarios.SWEEP,
-    "minimal_races": minimal_scenarios.RACE_SWEEP,
+    "minimal_races": minimal_sweeps.RACE_SWEEP,
+    "minimal_phases": minimal_sweeps.PHASES_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),
@@ -206,4 +207,4 @@ SWEEPS = {
     "renames": Sweep(random_renames, 0.6, work=something_is_done),
     "overlaps": Sweep(overlapping_writes, 1.3, work=something_is_done),
 }
-LISTING_SWEEPS = {"minimal_races": 33, "minimal": 35}
+LISTING_SWEEPS = {"minimal_races": 11, "minimal_phases": 70, "minimal": 14}

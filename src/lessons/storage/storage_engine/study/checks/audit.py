@@ -94,6 +94,11 @@ class PowerCutCheck:
         batch.put(b"z", b"9")
         engine_class(disk, options=self.options).write(batch)
         later = dict(engine_class(disk, options=self.options).scan())
+        if b"z" not in later:
+            return "Durable", (
+                f"{found}. The write z=9 is then acknowledged, but is missing when the "
+                "engine is opened again"
+            )
         if later != rows | {b"z": b"9"}:
             reason = f"{found}, but after writing z=9 it finds {_format(later)}"
             return "PrefixConsistent", reason

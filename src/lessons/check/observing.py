@@ -1,0 +1,42 @@
+"""Help for checks that judge a node by its requests and replies."""
+
+from __future__ import annotations
+
+from collections.abc import Sequence
+from math import inf
+from typing import Any
+
+from lessons.node import Node
+from lessons.sim.event_loop import MESSAGE, SENDER
+from lessons.trace import Operation
+
+
+def request_in_hand(node: Node) -> tuple[str, Any]:
+    """Return the sender and the message that ``node.reply`` would now answer.
+
+    An observer that noted them in a handler would see nothing once a subclass replaced
+    that handler. Outside any handler, the result is ``("", None)``.
+    """
+    delivery = getattr(node._host, "current", None)
+    return (delivery[SENDER], delivery[MESSAGE]) if delivery else ("", None)
+
+
+def visible_writes(
+    writes: Sequence[Operation], read: Operation
+) -> list[Operation | None]:
+    """Return the writes that a read of a regular register may see (Lamport 1986).
+
+    These are the concurrent writes, and the earlier ones that no completed write has
+    followed. None stands for the initial value.
+    """
+
+    def end(operation: Operation) -> float:
+        is_done = operation.outcome == "ok"
+        return operation.returned if is_done and operation.returned is not None else inf
+
+    starts = [each.called for each in writes if end(each) < read.called]
+    latest = max(starts, default=-inf)
+    visible = [
+        each for each in writes if each.called <= end(read) and end(each) >= latest
+    ]
+    return [*visible] if starts else [None, *visible]
