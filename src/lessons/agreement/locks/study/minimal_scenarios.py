@@ -276,7 +276,7 @@ def plan_step(sim: Simulation, rng: Random, time: float, text: str) -> None:
 def ReadsMatchWrites(sim: Simulation) -> Iterator[str]:
     """Allow any write that no other one is known to have replaced."""
     finish_plan(sim)
-    history = sim.trace.history()
+    history = sim.history()
     writes = [op for op in history if op.name == "write" and op.outcome != "fail"]
     for read in history:
         if read.name == "read" and read.outcome == "ok":

@@ -321,7 +321,7 @@ def Atomic(sim: Simulation) -> Iterator[str]:
         for tx, record in bank.log().items():
             amount = max(record.changes.values(), default=0)
             found.setdefault((amount, record.state), set()).add(tx)
-    for operation in sim.trace.history():
+    for operation in sim.history():
         (amount,) = operation.args
         told = f"{operation.client.title()}'s transfer of {amount} is reported as"
         if operation.outcome != "ok" or not amount:

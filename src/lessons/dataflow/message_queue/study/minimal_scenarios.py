@@ -5,11 +5,10 @@ from __future__ import annotations
 from collections.abc import Iterator
 from dataclasses import replace
 from random import Random
-from string import ascii_uppercase
+from typing import ClassVar
 
 from lessons.check import invariant, log_uniform, with_mixin
 from lessons.check.sweeps.liveness import eventually
-from lessons.check.sweeps.phases import plan_phase
 from lessons.dataflow.message_queue.study.checks.log_invariants import LOG_INVARIANTS
 from lessons.minimal.message_queue import (
     CONTROLLER,
@@ -32,14 +31,13 @@ from lessons.sim import (
 
 Design = type[Broker] | type[Controller] | type[Consumer]
 STEADY = Link(Constant(0.005))
-PHASES_END = 2.5  # Seconds.
 PATIENCE = 4.0  # Seconds for which a check waits for progress.
 
 
 class WatchedBroker(Broker):
     """Shows its log and role to the pictures and invariants."""
 
-    watched = ("log", "high_watermark", "epoch", "leading")
+    watched: ClassVar[tuple[str, ...]] = ("log", "high_watermark", "epoch", "leading")
 
     @property
     def epoch(self) -> int:
@@ -232,30 +230,6 @@ def random_faults(seed: int, design: Design = Broker) -> Simulation:
     return sim
 
 
-def failing_brokers(seed: int) -> Simulation:
-    """Several brokers fail at once in each phase, and producers write or give up."""
-    rng = Random(seed)
-    replicas = rng.choice((2, 2, 3, 3, 3, 4))
-    network = Link(Uniform(0.001, rng.choice((0.01, 0.01, 0.08))))
-    sim = cluster(seed, replicas=replicas, network=network)
-    sim.set_invariants((*LOG_INVARIANTS, InSyncReplicasAreComplete))
-    values = iter(ascii_uppercase)
-    start = 0.1
-    while start < PHASES_END:
-        end = min(start + log_uniform(rng, 0.2, 0.9), PHASES_END)
-        plan_phase(sim, rng, broker_names(replicas), CONTROLLER, (start, end))
-        for producer in rng.sample(("alice", "bob"), rng.randint(1, 2)):
-            time = rng.choice((start, rng.uniform(start, end), end - 0.05))
-            if rng.random() < 0.3:
-                sim.at(time).restart(producer)
-            sim.at(time + 0.001).ask(producer, "send", [next(values)])
-        if rng.random() < 0.3:
-            receiver = rng.choice((CONTROLLER, None))
-            sim.at(rng.uniform(start, end)).replay_messages(10, receiver)
-        start = end
-    return sim
-
-
 def crashing_consumer(seed: int) -> Simulation:
     """The consumer crashes and pauses at random while it processes ten records."""
     network = Link(Uniform(0.001, 0.02), loss=0.02, duplicate=0.02)
@@ -340,16 +314,6 @@ def AtLeastOnce(sim: Simulation) -> Iterator[str]:
                 f"Carol processes “{order[offset]}” when “{value}”, at offset "
                 f"{offset}, should come next"
             )
-
-
-@invariant("A record appears in the log at most once, however often it is retried.")
-def NoDuplicateRecords(sim: Simulation) -> Iterator[str]:
-    """Compare the values, in case a producer gives its retry a new number."""
-    for broker in sim.state.watching("log"):
-        values = [record.value for record in broker.log]
-        for value in values:
-            if values.count(value) > 1:
-                yield f"“{value}” was sent once, but {broker.name} has it twice"
 
 
 def RecordsAreDelivered(sim: Simulation) -> list[str]:

@@ -106,7 +106,9 @@ def churn(seed: int) -> Simulation:
         WatchedRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=GUARANTEES
     )
     crashed, _, *unsteady = rng.sample(shops(6), 6)
-    sim.at(rng.uniform(10, 70)).crash(crashed)
+    last_start = rng.uniform(10, 55)
+    sim.at(last_start).restart(crashed)
+    sim.at(last_start + rng.uniform(0, 20)).crash(crashed)
     for name in rng.choices(unsteady, k=rng.randint(4, 16)):
         sim.at(rng.uniform(10, 70)).ask(name, "toggle_database")
     start = rng.uniform(10, 40)

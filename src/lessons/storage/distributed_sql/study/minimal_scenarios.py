@@ -311,7 +311,7 @@ def random_run(seed: int | str, design: type[Any] = Shard) -> Simulation:
         write = rng.choice(writes)
         server = write.args["client"]
         start = write.at + rng.uniform(0.04, 0.12)
-        end = start + log_uniform(rng, 0.05, LONGEST_OUTAGE)
+        end = start + log_uniform(rng, 0.1, LONGEST_OUTAGE)
         if fault == "pause":
             sim.at(start).pause(server)
             sim.at(end).resume(server)

@@ -8,11 +8,13 @@ from itertools import cycle
 from random import Random
 from string import ascii_lowercase
 
-from lessons.check import Sweep, invariant, log_uniform
+from lessons.check import Sweep, invariant
 from lessons.check.observing import visible_writes
 from lessons.check.sweeps.liveness import eventually
-from lessons.check.sweeps.phases import plan_phase
-from lessons.sim import DiskModel, Link, Simulation, Uniform, script
+from lessons.check.sweeps.phases import plan_phases
+from lessons.minimal.file_system import Chunk, FileClient
+from lessons.node import message
+from lessons.sim import DiskModel, Link, LogNormal, Simulation, Uniform, script
 from lessons.storage.file_system.study.minimal_scenarios import (
     INVARIANTS,
     SERVERS,
@@ -23,6 +25,11 @@ from lessons.storage.file_system.study.minimal_scenarios import (
 )
 
 PHASES_END = 2.0  # Seconds.
+NETWORKS = (
+    Link(Uniform(0.001, 0.005)),
+    Link(Uniform(0.008, 0.016)),
+    Link(LogNormal(0.002, 1.8), loss=0.03),
+)
 
 
 class BusyUser(AuditedUser):
@@ -44,25 +51,54 @@ class BusyUser(AuditedUser):
             await self.sleep(self.rng.uniform(0, 0.15))
 
 
+@message
+class LeftOut:
+    """The replicas on ``chunk.servers`` have just become stale."""
+
+    name: str
+    chunk: Chunk
+
+
+class TellingMaster(WatchedMaster):
+    """Tells Carol when it leaves servers out. A random read would rarely ask them."""
+
+    def save(self, name: str, chunk: Chunk) -> None:
+        """Save the metadata, and report any server that it no longer lists."""
+        old = self.chunks.get(name, chunk)
+        super().save(name, chunk)
+        if stale := tuple(each for each in old.servers if each not in chunk.servers):
+            self.send("carol", LeftOut(name, replace(old, servers=stale)))
+
+
+class OutdatedReader(FileClient):
+    """Stands for the clients that have cached the location of a stale replica."""
+
+    async def on_left_out(self, sender: str, news: LeftOut) -> None:
+        """Keep trying to read from it. ``NoStaleReads`` judges any reply."""
+        for _ in range(20):
+            self.cache[news.name] = news.chunk
+            attempt = self.spawn(self.read_chunk(news.name, 0, 4))
+            await self.sleep(0.08)
+            attempt.cancel()
+
+
 def failing_replicas(seed: int) -> Simulation:
     """Several servers fail at once in each phase. Their clocks are slow, and jump."""
     rng = Random(seed)
-    network = Link(Uniform(0.001, rng.choice((0.005, 0.02))))
+    network = rng.choice(NETWORKS)
     disk = DiskModel(keep=0.0)
     sim = Simulation(seed, network=network, disk=disk, invariants=INVARIANTS)
     servers = SERVERS[: rng.choice((2, 3, 3))]
-    sim.add("master", WatchedMaster, servers=servers)
+    sim.add("master", TellingMaster, servers=servers)
     sim.add(servers, WatchedServer)
-    for name, share in (("alice", 0.8), ("bob", rng.choice((0.0, 0.0, 0.5)))):
+    sim.add("carol", OutdatedReader)
+    for name, share in (("alice", 0.8), ("bob", rng.choice((0.2, 0.8)))):
         sim.add(name, BusyUser, nearest=rng.choice(servers), write_share=share)
     for name in servers:
         sim.at(0.0).drift_clock(name, 0.905)
         sim.at(rng.uniform(0, PHASES_END)).step_clock(name, -1.0)
-    start = rng.uniform(0.15, 0.3)
-    while start < PHASES_END:
-        end = min(start + log_uniform(rng, 0.15, 1.5), PHASES_END)
-        plan_phase(sim, rng, servers, "master", (start, end))
-        start = end
+    period = (rng.uniform(0.1, 0.25), PHASES_END)
+    plan_phases(sim, rng, servers, "master", period, timeout=0.5)
     return sim
 
 
@@ -116,7 +152,7 @@ def race(seed: int) -> Simulation:
 @invariant("A read finds the writes that were acknowledged before it began.")
 def AcknowledgedWritesSurvive(sim: Simulation) -> Iterator[str]:
     """Judge each byte separately. A concurrent write may or may not be visible."""
-    history = sim.trace.history()
+    history = sim.history()
     writes = [op for op in history if op.name == "write"]
     written = {op.op: dict(enumerate(op.args[1], op.args[0])) for op in writes}
     for read in history:

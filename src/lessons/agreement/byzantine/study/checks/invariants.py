@@ -1,10 +1,21 @@
 """The chapter's guarantees. Faulty nodes watch no fields, and so are not judged."""
 
+from collections.abc import Iterator
+
 from lessons.agreement.byzantine.ledger import LedgerReplica
 from lessons.agreement.byzantine.study.checks.nodes import PAYMENTS, Writer
 from lessons.check import invariant
-from lessons.minimal.byzantine import NULL, Keys, Request
+from lessons.minimal.byzantine import (
+    NULL,
+    Commit,
+    Keys,
+    Prepare,
+    Request,
+    Signed,
+    ViewChange,
+)
 from lessons.sim import Simulation, State
+from lessons.trace import Changed, Sent
 
 RECOVERY_SECONDS = 40
 
@@ -75,6 +86,78 @@ def replica_names(state: State) -> set[str]:
 INVARIANTS = (ByzantineAgreement, UniquePrepared, RequestValidity)
 
 
+def statements(sim: Simulation) -> dict[Signed, float]:
+    """Return the correct replicas' votes and reports, and when each was sent."""
+    correct = {node.name for node in sim.state.values() if "log" in node}
+    first: dict[Signed, float] = {}
+    for event in sim.trace.only(Sent):
+        message = event.message
+        if (
+            isinstance(message, Prepare | Commit | ViewChange)
+            and event.node in correct
+            and message.signer == event.node
+        ):
+            first.setdefault(message, event.time)
+    return first
+
+
+@invariant("A correct replica votes once per view and slot, and reports its Commits.")
+def VotesAreBinding(sim: Simulation) -> Iterator[str]:
+    """Check two premises of Theorem 4. A random run rarely exploits a broken one."""
+    said = statements(sim)
+    accepted: dict[tuple[str, int, int], Request] = {}
+    for vote in said:
+        if isinstance(vote, Prepare):
+            first = accepted.setdefault(
+                (vote.signer, vote.view, vote.slot), vote.request
+            )
+            if first != vote.request:
+                yield (
+                    f"{vote.signer} votes for both “{first.operation}” and "
+                    f"“{vote.request.operation}” in view {vote.view}, slot {vote.slot}"
+                )
+    commits = [each for each in said if isinstance(each, Commit)]
+    for report in (each for each in said if isinstance(each, ViewChange)):
+        views = {each.proposal.slot: each.proposal.view for each in report.certificates}
+        for vote in commits:
+            is_missing = views.get(vote.slot, -1) < vote.view < report.view
+            if vote.signer == report.signer and is_missing:
+                yield (
+                    f"{vote.signer} sends a Commit for “{vote.request.operation}” in "
+                    f"view {vote.view}, which its report for view {report.view} omits"
+                )
+
+
+@invariant("A request is executed only once no view change can replace it.")
+def CommitsAreSafe(sim: Simulation) -> Iterator[str]:
+    """Require 2f + 1 Commits in one view, and no later vote for another request."""
+    said = statements(sim)
+    correct = [node.name for node in sim.state.values() if "log" in node]
+    faulty = len(replica_names(sim.state)) - len(correct)
+    needed = 2 * max(faulty, 1) + 1 - faulty
+    for event in sim.trace.only(Changed):
+        for slot, request in enumerate(event.after.get("log", ())):
+            views = [
+                vote.view
+                for vote, time in said.items()
+                if isinstance(vote, Commit)
+                and (vote.slot, vote.request) == (slot, request)
+                and time <= event.time
+            ]
+            decisive = [view for view in views if views.count(view) >= needed]
+            executed = f"{event.node} executes “{request.operation}” in slot {slot}"
+            if not decisive:
+                yield f"{executed} before {needed} correct replicas commit in one view"
+                return
+            for vote in (each for each in said if isinstance(each, Prepare)):
+                is_later = vote.view > min(decisive)
+                if is_later and vote.slot == slot and vote.request != request:
+                    yield (
+                        f"{executed}, but {vote.signer} accepts "
+                        f"“{vote.request.operation}” there in view {vote.view}"
+                    )
+
+
 def Totality(sim: Simulation) -> str | None:
     """Check that all correct members have delivered the same value, or none has."""
     values = {node.name: node.delivered for node in sim.state.watching("delivered")}
@@ -84,7 +167,7 @@ def Totality(sim: Simulation) -> str | None:
 
 
 def Progress(sim: Simulation) -> str | None:
-    """At least f + 1 = 2 correct replicas execute each of the payments."""
+    """At least two correct replicas execute each of the payments."""
     for operation, request in PAYMENTS.items():
         count = sum(request in node.log for node in sim.state.watching("log"))
         if count < 2:

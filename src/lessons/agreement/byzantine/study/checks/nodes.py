@@ -202,3 +202,37 @@ class Forger(Replica):
         for prepares in ((), unsigned, unrelated):
             certificate = Certificate(proposal, tuple(prepares))
             self.publish(self.keys.sign(ViewChange(view + 1, (certificate,))))
+
+
+class Recycler(Replica):
+    """A faulty primary that uses genuine messages again, where they do not belong."""
+
+    def start(self) -> None:
+        super().start()
+        self.hoard: list[ViewChange] = []
+
+    def ask_time_out(self, view: int) -> None:
+        """Move on to a view together with the others."""
+        if view > self.view:
+            self.change_view(view)
+
+    def on_view_change(self, sender: str, report: ViewChange) -> None:
+        """Keep every report."""
+        self.hoard.append(report)
+        super().on_view_change(sender, report)
+
+    def publish(self, signed: Signed) -> None:
+        """Surround a NewView with doctored copies, each followed by a proposal."""
+        if not isinstance(signed, NewView):
+            super().publish(signed)
+            return
+        oldest = {report.signer: report for report in reversed(self.hoard)}
+        empty = tuple(each for each in oldest.values() if not each.certificates)
+        shortened = replace(signed, proposals=())
+        doctored = [replace(shortened, reports=empty), shortened]
+        for offer in (*doctored, signed, signed):
+            super().publish(self.keys.sign(offer))
+            payment = self.rng.choice(list(PAYMENTS.values()))
+            view = signed.view + self.rng.choice((0, 0, 0, len(self.replicas)))
+            proposal = PrePrepare(view, len(offer.proposals), payment)
+            super().publish(self.keys.sign(proposal))

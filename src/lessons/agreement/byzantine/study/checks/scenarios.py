@@ -1,7 +1,7 @@
 """Scripted attacks, and random runs in which one replica has a twin."""
 
 from collections.abc import Mapping
-from itertools import permutations
+from itertools import cycle, permutations
 from random import Random
 
 from lessons.agreement.byzantine.bracha import Bracha
@@ -9,8 +9,10 @@ from lessons.agreement.byzantine.ledger import LedgerReplica
 from lessons.agreement.byzantine.study.checks.invariants import (
     INVARIANTS,
     ByzantineAgreement,
+    CommitsAreSafe,
     LedgersMatchReceipts,
     Progress,
+    VotesAreBinding,
 )
 from lessons.agreement.byzantine.study.checks.naive import IgnoresCertificates
 from lessons.agreement.byzantine.study.checks.nodes import (
@@ -20,6 +22,7 @@ from lessons.agreement.byzantine.study.checks.nodes import (
     Impatient,
     Payer,
     RandomLiar,
+    Recycler,
     ScriptedReplica,
     SelectiveSource,
     WatchedReplica,
@@ -153,16 +156,32 @@ def slow_network(seed: int, design: Design = Replica) -> Simulation:
 
 
 def random_lies(seed: int, design: Design = Replica) -> Simulation:
-    """One of the first two primaries lies at random, among four or five replicas."""
+    """One of the first two primaries lies at random, or both if there are seven."""
     rng = Random(seed)
+    n = rng.choice((4, 4, 5, 5, 5, 6, 7))
+    liars = rng.sample(names(2), (n - 1) // 3)
     sim = cluster(
         design,
-        n=rng.choice((4, 5)),
-        faulty={rng.choice(names(2)): RandomLiar},
+        n=n,
+        f=max(F, len(liars)),
+        faulty=dict.fromkeys(liars, RandomLiar),
         seed=seed,
         network=Link(Exponential(rng.choice((0.02, 0.08))), reorder=0.0),
     )
     return with_payments(sim, rng)
+
+
+def two_camps(seed: int) -> Simulation:
+    """Faulty replicas back one payment to half of the others, and one to the rest."""
+    rng = Random(seed)
+    n = 4 + seed % 5
+    f = (n - 1) // 3
+    sim = cluster(n=n, f=f, faulty=dict.fromkeys(names(f), ScriptedReplica), seed=seed)
+    sim.set_invariants((ByzantineAgreement,))
+    for name, payment in zip(rng.sample(names(n)[f:], n - f), cycle(PAYMENTS)):
+        for liar in names(f):
+            sim.at(rng.uniform(0.01, 0.03)).ask(liar, "support", [name, payment])
+    return sim
 
 
 def with_payments(sim: Simulation, rng: Random) -> Simulation:
@@ -189,36 +208,11 @@ def busy_ledger(seed: int, twin: bool = False) -> Simulation:
     return sim
 
 
-def rival_certificates(design: Design) -> Simulation:
-    """r3 brings its lone certificate to a second view change."""
-    sim = lone_certificate(design)
-    sim.at(0.4).crash("r1")
-    sim.at(0.4).heal()
-    sim.at(0.4).ask("alice", "submit", ["pay Bob"])
-    return sim
-
-
-def late_prepares(design: Design) -> Simulation:
-    """The Prepares for "pay Bob" arrive just after the replicas have reported."""
-    sim = cluster(design)
-    sim.add("alice", Payer)
-    sim.at(0.01).ask("alice", "submit", ["pay Bob", ["r0"]])
-    sim.at(0.01).ask("alice", "submit", ["pay Carol", names(4)[1:]])
-    for sender, receiver in permutations(names(4), 2):
-        sim.at(0.035).delay(sender, receiver, 1, 0.185)
-    for sender in ("r1", "r2"):
-        sim.at(0.227).drop(sender, "r3", 3)  # Any Commit for the old view.
-    return sim
-
-
 def changing_network(seed: int, design: Design = Replica) -> Simulation:
     """Random links fail during one payment, and one replica fails during the next.
 
     Either it is isolated, or it becomes the primary and hides what has been prepared.
-    The first two seeds run races that random faults rarely produce.
     """
-    if seed in range(2):
-        return (rival_certificates, late_prepares)[seed](design)
     rng = Random(seed)
     faulty = rng.choice(({}, {"r1": IgnoresCertificates}))
     sim = cluster(design, faulty=faulty, seed=seed)
@@ -242,22 +236,30 @@ def interrupted_views(seed: int) -> Simulation:
     The primaries prefer different payments, and each one misses a replica's report.
     """
     rng = Random(seed)
-    sim = cluster(seed=seed, mixin=Impatient)
+    faulty = rng.choice(({}, {}, {rng.choice(("r2", "r3")): Recycler}))
+    sim = cluster(seed=seed, mixin=Impatient, faulty=faulty)
     sim.add("alice", Payer)
+    lucky: list[str] = []
     for view, primary in enumerate(names(4)):
         start = 0.02 + 0.05 * view
         backups = [name for name in names(4) if name != primary]
         sim.at(start - 0.002).heal()
-        payment = rng.choice(list(PAYMENTS))
+        payment = list(PAYMENTS)[(view + (rng.random() < 0.2)) % 2]
         sim.at(start).ask("alice", "submit", [payment, [primary]])
         if view:
-            sim.at(start).cut(rng.choice(backups), primary)
+            informed = [name for name in lucky if name in backups and view % 2]
+            missed = rng.choice(informed or backups)
+            sim.at(start).cut(missed, primary)
             for name in names(4):
                 sim.at(start).ask(name, "time_out", [view])
             sim.at(start + 0.005).heal()
+            if informed and rng.random() < 0.7:  # It keeps its old certificate.
+                sim.at(start + 0.005).isolate(missed)
+            if rng.random() < 0.4:  # Messages of earlier views arrive after all.
+                sim.at(start + 0.006).replay_messages(30, rng.choice(backups))
         if view < 3:  # The Prepares or the Commits are on their way.
-            time = start + rng.choice((0.025, 0.035))
-            lucky = rng.sample(names(4), rng.choice((0, 1, 1)))
+            time = start + (0.025 if rng.random() < (0.7, 0.2, 0.5)[view] else 0.035)
+            lucky = rng.sample(names(4), rng.choice((0, 1, 1, 1, 1, 2)))
             for sender, receiver in permutations(names(4), 2):
                 if receiver not in lucky:
                     sim.at(time).cut(sender, receiver)
@@ -291,8 +293,9 @@ def forgeries(seed: int) -> Simulation:
     return sim
 
 
+PREMISES = (VotesAreBinding, CommitsAreSafe)
 SWEEPS = {
-    "minimal": Sweep(slow_network, until=120.0, final_checks=Progress),
+    "minimal": Sweep(slow_network, 120.0, (*PREMISES, Progress), asynchronous=True),
     "ledger": Sweep(
         busy_ledger, until=1.5, final_checks=LedgersMatchReceipts, aimed=True
     ),
@@ -305,13 +308,15 @@ SWEEPS = {
     ),
     "lies": Sweep(random_lies, until=120.0, final_checks=Progress),
     "forgeries": Sweep(forgeries, until=120.0, final_checks=Progress),
+    "camps": Sweep(two_camps, until=0.1, work=Changes("received")),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
-    "views": Sweep(interrupted_views, until=0.22, work=Changes("log")),
+    "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
 }
 LISTING_SWEEPS = {
-    "forgeries": 25,
-    "minimal": 20,
-    "lies": 30,
-    "partitions": 20,
-    "views": 20,
+    "camps": 10,
+    "forgeries": 20,
+    "minimal": 12,
+    "lies": 25,
+    "partitions": 15,
+    "views": 35,
 }

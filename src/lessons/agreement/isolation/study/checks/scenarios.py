@@ -117,6 +117,7 @@ def random_steps(seed: int, design: Design = Shard) -> Simulation:
     rng = Random(seed)
     sim = Simulation(seed, network=Link(LogNormal(0.01, 1.2)))
     add_servers(sim, design)
+    slowness = rng.choice((0.0, log_uniform(rng, 0.1, 100.0)))
     highest_key = rng.choice((2, 3, 3, 5))
     for name, transactions in zip(
         CLIENTS, rng.sample((2, 2, rng.randint(2, 8)), 3), strict=True
@@ -125,6 +126,7 @@ def random_steps(seed: int, design: Design = Shard) -> Simulation:
             RandomCustomer,
             transactions=transactions,
             highest_key=highest_key,
+            slowness=slowness,
             max_steps=rng.randint(2, 4),
             read_share=rng.choice((0.2, 0.5, 0.5, 0.8)),
         )
@@ -170,4 +172,4 @@ SWEEPS = {
     "minimal_locks": Sweep(random_steps, None, CHECKS, {"design": LockingShard}),
     "minimal_slow": Sweep(slow_commits, None, CHECKS),
 }
-LISTING_SWEEPS = {"minimal": 130, "minimal_locks": 90, "minimal_slow": 50}
+LISTING_SWEEPS = {"minimal": 130, "minimal_locks": 110, "minimal_slow": 30}

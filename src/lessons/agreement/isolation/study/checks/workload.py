@@ -1,5 +1,6 @@
 """Clients that record what their transactions read and wrote."""
 
+from collections.abc import Iterable
 from typing import Any
 
 from lessons.check import log_uniform
@@ -138,6 +139,12 @@ class RandomCustomer(RandomTeller):
     highest_key = 3
     max_steps = 3
     read_share = 0.5
+    slowness = 0.0  # The most seconds after each step, and before an outcome is sent.
+
+    def broadcast(self, message: Any, to: Iterable[str] | None = None) -> None:
+        """Let each shard learn an outcome at a different time."""
+        for name in self.peers if to is None else to:
+            self.after(self.rng.uniform(0, self.slowness), self.send, name, message)
 
     async def random_transaction(self) -> None:
         """Take a few steps. Some of them empty an account."""
@@ -147,6 +154,7 @@ class RandomCustomer(RandomTeller):
                 await self.read(*sorted(keys))
             else:
                 await self.write(keys[0], max(0, self.rng.randrange(-100, 1000)))
+            await self.sleep(self.rng.uniform(0, self.slowness))
         await self.commit()
 
     async def ask_reset(self) -> None:

@@ -244,6 +244,8 @@ def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> fl
             order.sort(key=avoided.count)
         if phase == 1:
             reached = order[: majority + rng.choice(surplus)]
+        elif phases.index((number, 2)) > 2 * number + 1:
+            reached = order  # It was overtaken, so promises alone have to stop it.
         else:
             reached = order[: majority - (number < failures)]
             voters = voters + reached * (number + 1)  # Recent votes weigh more.

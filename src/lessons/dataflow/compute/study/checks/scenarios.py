@@ -286,7 +286,7 @@ SWEEPS = {
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 5,
-    "minimal": 50,
+    "minimal": 35,
     "minimal_losses": 150,
     "minimal_straggler": 5,
 }

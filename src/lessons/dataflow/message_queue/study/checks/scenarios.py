@@ -6,7 +6,7 @@ from typing import Any
 
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import KVServer, Limits
-from lessons.check import Delivers, Succeeds, Sweep
+from lessons.check import Succeeds, Sweep
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.message_queue.admin_client import METADATA_AGE
 from lessons.dataflow.message_queue.group_coordinator import Group
@@ -31,16 +31,14 @@ from lessons.dataflow.message_queue.study.checks.workload import (
     Writer,
 )
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
-    PHASES_END,
     AtLeastOnce,
-    NoDuplicateRecords,
     RecordsAreDelivered,
     SurvivesAnotherCrash,
     crashing_consumer,
-    failing_brokers,
     race,
     random_faults,
 )
+from lessons.dataflow.message_queue.study.minimal_sweeps import PHASES_SWEEP
 from lessons.sim import DiskModel, Exponential, Link, Nemesis, Simulation
 
 INVARIANTS = (*LOG_INVARIANTS, CommittedOffsetsAreValid, OneOwnerPerPartition)
@@ -237,12 +235,7 @@ SWEEPS = {
         aimed=True,
         asynchronous=True,
     ),
-    "minimal_phases": Sweep(
-        failing_brokers,
-        PHASES_END + 0.3,
-        (AtLeastOnce, NoDuplicateRecords),
-        work=Delivers("Produce"),
-    ),
+    "minimal_phases": PHASES_SWEEP,
     "minimal_races": Sweep(race, 1.8, (AtLeastOnce, SurvivesAnotherCrash)),
     "two_replicas": Sweep(
         two_replicas,

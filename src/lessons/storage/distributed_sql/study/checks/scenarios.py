@@ -416,4 +416,4 @@ SWEEPS["minimal_calm"] = CALM_SWEEP
 SWEEPS["cascade"] = Sweep(
     cascading_crashes, 3.5, CommittedWritesSurvive, work=Succeeds("sql")
 )
-LISTING_SWEEPS = {"minimal_calm": 15, "minimal": 200}
+LISTING_SWEEPS = {"minimal_calm": 15, "minimal": 150}

@@ -207,4 +207,4 @@ SWEEPS = {
     "renames": Sweep(random_renames, 0.6, work=something_is_done),
     "overlaps": Sweep(overlapping_writes, 1.3, work=something_is_done),
 }
-LISTING_SWEEPS = {"minimal_races": 11, "minimal_phases": 70, "minimal": 14}
+LISTING_SWEEPS = {"minimal_races": 11, "minimal_phases": 65, "minimal": 16}

@@ -103,4 +103,4 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "minimal_inputs": SCRIPT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal_inputs": 40}
+LISTING_SWEEPS = {"minimal_inputs": 30}
