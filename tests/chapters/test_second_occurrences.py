@@ -26,14 +26,14 @@ BUGS = {
             "RaftServer.become_leader",
             "dict.fromkeys(self.peers, 0)",
             "getattr(self, 'match_index', dict.fromkeys(self.peers, 0))",
-            "CommitsAreSafe",
+            "MatchIndexIsAccurate",
         ),
         (
             "RaftServer.on_append_entries",
             f"self.log[index:] = [entry]\n{16 * ' '}",
             f"grows = index > self.last_index; self.log[index:] = [entry]\n{16 * ' '}"
             "if grows: ",
-            "LeaderCompleteness",
+            "MatchIndexIsAccurate",
         ),
     ],
     ("paxos", "minimal_quorums"): [
@@ -70,7 +70,7 @@ BUGS = {
     ("isolation", "minimal_slow"): [
         ("Shard", "overlaps(protected, set(tx.writes))", "False", "Serializable"),
     ],
-    ("message_queue", "minimal"): [
+    ("message_queue", "minimal_phases"): [
         (
             "Broker.propose_isr",
             "self.awaited |=",
