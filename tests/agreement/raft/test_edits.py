@@ -21,7 +21,7 @@ SLOW_TIMERS = ("raft", "RaftServer", "(0.15, 0.3)", "(50, 100)")
             "if len(self.log) != size: ",
             "MatchIndexIsAccurate",
         ),
-        (" and vote.term == self.term", "", "ElectionSafety"),
+        (" and vote.term == self.term", "", "LeaderCompleteness"),
         (" or response.term != self.term", "", "MatchIndexIsAccurate"),
         ("self.log[index].term != entry.term", "True", "MatchIndexIsAccurate"),
         ("self.waiting.clear()", "pass", "AcknowledgedWritesSurvive"),
