@@ -58,7 +58,9 @@ def test_a_listing_that_leaves_the_window_shows_its_progress_and_errors(
     page.set_viewport_size({"width": width, "height": height})
     page.goto(f"{address}/{RAFT}.html")
     page.evaluate(SLOW_START)
-    cell = change(page, "theirs >= ours", "True")
+    listings = page.evaluate("LessonListings.cells.map((cell) => cell.text)")
+    tallest = max(listings, key=lambda text: text.count("\n"))
+    cell = change(page, tallest, f"{tallest}  # Edited.")
     page.keyboard.press("Control+Home")
     cell.locator(".cm-line").first.evaluate(
         "it => it.scrollIntoView({ block: 'center', behavior: 'instant' })"
