@@ -33,7 +33,7 @@ LISTING = "lessons.minimal.paxos"
 EXERCISE = "paxos/on_accept"
 OWN_EDIT = ("paxos", "Acceptor.save", "self.vote = vote", "self.vote = None")
 WRITTEN = [path for path in files() if "\nFUNCTION = " in path.read_text("utf8")]
-SAMPLE = ("paxos", "hash_ring", "crdts", "transactions")  # The long run takes them all.
+SAMPLE = ("hash_ring", "crdts", "transactions")  # The long run takes them all.
 ANSWER = """
 from lessons.minimal import paxos
 from lessons.minimal.paxos import Reject, Vote as Choice

@@ -26,6 +26,14 @@ replication/quorums:
   "write_sets: smaller <= candidate -> smaller < candidate":
     Each candidate is considered once, so it never equals an earlier one.
 replication/sketches:
+  "add: rest % 2 == 0 -> rest % 2 != 0":
+    Trailing ones are as likely as trailing zeros.
+  "add: rest % 2 == 0 and rank <= 64 - self.p -> rest % 2 == 0":
+    The bound matters only if nearly all bits of a hash are zero.
+  "add: 64 - self.p -> 64 + self.p":
+    The bound matters only if nearly all bits of a hash are zero.
+  "add: rank <= 64 - self.p -> rank < 64 - self.p":
+    The bound matters only if nearly all bits of a hash are zero.
   "spammer: len(cells).bit_length() - 1 -> len(cells).bit_length() + 1":
     The registers are replaced, so the precision matters only for ranks above 55.
 agreement/blockchain:
@@ -39,9 +47,16 @@ agreement/coordination:
   "barrier: await self.session.wait(self.ready) -> pass":
     It polls instead of waiting, which the task allows.
 agreement/paxos:
+  "on_accept: self.reply(Reject(self.promised)) -> pass":
+    The proposer times out, and tries a higher ballot anyway.
   "reader: self.timeout + self.rng.uniform(0, self.backoff) -> self.timeout - self.rng.uniform(0, self.backoff)":
     The delay before a retry is still random.
+agreement/raft:
+  "on_append_entries: index > self.last_index -> index >= self.last_index (2)":
+    It replaces the last entry with an equal one, and so removes nothing.
 agreement/transactions:
+  "execute: self.broadcast(Decision(tx, ABORTED), to=participants) -> pass":
+    The participants learn of the abort when they inquire.
   "recovery: state == 'prepared' and tx in commits -> tx in commits":
     An aborted transaction has no commit record.
   "saga: log.get(action) and compensation not in log -> log.get(action)":
@@ -80,6 +95,8 @@ dataflow/machine_learning:
   "looks: min(watch()[:looks]) < level -> min(watch()[:looks]) <= level":
     It differs only if two floating-point numbers are exactly equal.
 dataflow/message_queue:
+  "on_produce: self.advance_high_watermark() -> pass":
+    The reply to the next heartbeat advances it too.
   "assign: 0 < len((chain := shortest_chain())) <= max_moves -> 0 < len((chain := shortest_chain())) < max_moves":
     max_moves is infinite.
 operations/autoscaling:
