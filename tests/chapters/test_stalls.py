@@ -48,17 +48,17 @@ minimal = stalls_in("partitioning/sharding:minimal")
 full = stalls_in("partitioning/sharding:shop", pytest.mark.extended)
 
 
-@minimal(sharding.Server, "start", "MinimalMigrationsFinish", seed=2)
+@minimal(sharding.Server, "start", "EveryMigrationFinishes", seed=2)
 def forgets_its_migration_in_a_crash(start, server):
     pass
 
 
-@minimal(sharding.Server, "migrate", "MinimalMigrationsFinish")
+@minimal(sharding.Server, "migrate", "EveryMigrationFinishes")
 async def never_sends_the_snapshot(migrate, server, shard):
     pass
 
 
-@minimal(sharding.Server, "migrate", "MinimalMigrationsFinish")
+@minimal(sharding.Server, "migrate", "EveryMigrationFinishes")
 async def cancels_every_migration(migrate, server, shard):
     if shard.primary == server.name and shard.joining:
         cancelled = replace(shard, joining=None, epoch=shard.epoch + 1)
@@ -67,7 +67,7 @@ async def cancels_every_migration(migrate, server, shard):
         server.learn(reply.shards[shard.name])
 
 
-@minimal(sharding.Server, "on_request", "MinimalRequestsAreAnswered")
+@minimal(sharding.Server, "on_request", "NewRequestsAreAnswered")
 async def ignores_requests_after_a_migration(on_request, server, sender, request):
     if request.shard.epoch < 3:
         await on_request(server, sender, request)

@@ -28,9 +28,9 @@ replication/cache:
 replication/consistency_models:
   naive.NoToken: [ReadYourWrites]
 replication/crdts:
-  minimal_naive.AddingCounter: [LawfulStates]
-  minimal_naive.NoTieBreaker: [LawfulStates]
-  minimal_naive.ShrinkingContext: [LawfulStates]
+  minimal_naive.AddingCounter: [Inflationary]
+  minimal_naive.NoTieBreaker: [Inflationary]
+  minimal_naive.ShrinkingContext: [MergeLaws]
   # An update that arrives before its cause has no effect on that replica.
   naive.FifoBroadcast: [NoLostUpdates, StrongConvergence]
   naive.UnionSet: [StrongConvergence]

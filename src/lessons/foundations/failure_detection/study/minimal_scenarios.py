@@ -3,12 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
+from dataclasses import replace
 from functools import lru_cache
 from itertools import accumulate
 from math import ceil
 from random import Random
 
-from lessons.check import Delivers, Sweep, with_mixin
+from lessons.check import Delivers, Sweep, log_uniform, with_mixin
 from lessons.foundations.failure_detection.member_state import MemberState, SwimMember
 from lessons.foundations.failure_detection.study.checks.common import (
     NEMESIS,
@@ -23,7 +24,7 @@ from lessons.foundations.failure_detection.study.checks.invariants import (
     accurate,
 )
 from lessons.minimal.failure_detection import Ping, SwimNode, Update
-from lessons.sim import Simulation
+from lessons.sim import Constant, Simulation
 from lessons.trace import Changed, Sent
 
 ALL_HEALTHY = (*INVARIANTS, accurate(*names(4)))
@@ -111,14 +112,23 @@ def short_pause(design: type[SwimNode] = SwimNode) -> Simulation:
 
 
 def random_broken_link(seed: int) -> Simulation:
-    """One random link fails at a random time, in one or both directions."""
+    """A member loses a link or two, and the others may be only just fast enough."""
     rng = Random(seed)
-    sim = fixed_group(seed, invariants=ALL_HEALTHY)
-    first, second = rng.sample(names(4), 2)
-    time = rng.uniform(0, 3)
-    sim.at(time).cut(first, second)
+    group = names(rng.randint(3, 6))
+    invariants = (*INVARIANTS, accurate(*group))
+    sim = fixed_group(seed, members=len(group), invariants=invariants)
     if rng.random() < 0.5:
-        sim.at(time).cut(second, first)
+        sim.at(0.0).set_link(
+            latency=Constant(SwimNode.timeout * rng.uniform(0.2, 0.49))
+        )
+    intermediaries = min(SwimNode().indirect_probes, len(group) - 2)
+    broken = rng.randint(1, 2) if intermediaries > 1 else 1
+    first, *others = rng.sample(group, 1 + broken)
+    time = rng.uniform(0, 3)
+    for second in others:
+        sim.at(time).cut(first, second)
+        if rng.random() < 0.5:
+            sim.at(time).cut(second, first)
     return sim
 
 
@@ -137,8 +147,8 @@ def mild_fault(seed: int) -> Simulation:
 
 
 def ProbesSucceed(sim: Simulation) -> Iterator[str]:
-    """Every probe gets an ack, if the only fault is one broken link."""
-    if all(action.name == "cut" for action in sim.actions):
+    """Every probe gets an ack, if some intermediary can reach its target."""
+    if all(action.name != "pause" for action in sim.actions):
         for change in sim.trace.only(Changed):
             for name in change.after.get("countdowns", ()):
                 yield f"{change.node} suspects {name} at {change.time:.1f} s"
@@ -175,12 +185,13 @@ def lone_survivor(seed: int, design: type[SwimNode] = SwimNode) -> Simulation:
 
 
 def two_outages(seed: int) -> Simulation:
-    """n4 crashes and restarts twice, and may be declared dead each time."""
+    """A member crashes and restarts twice, and may be declared dead each time."""
     sim = fixed_group(seed)
     rng = sim.world.rng_for("outages")
+    member = rng.choice(names(4))
     for time in (0.5, 15.0):
-        sim.at(time).crash("n4")
-        sim.at(time + rng.uniform(1, 10)).restart("n4")
+        sim.at(time).crash(member)
+        sim.at(time + rng.uniform(1, 10)).restart(member)
     return sim
 
 
@@ -195,16 +206,21 @@ def GossipSpreads(sim: Simulation) -> str | None:
 
 
 def faults_then_crash(seed: int) -> Simulation:
-    """A group suffers random faults for 12 s, and then n4 crashes permanently."""
-    sim = fixed_group(seed)
-    sim.inject_random_faults(NEMESIS, until=12.0)
-    sim.at(13.0).crash("n4")
+    """A group suffers random faults for 12 s, and then some members crash for good."""
+    rng = Random(seed)
+    size = rng.randint(2, 6)
+    sim = fixed_group(seed, members=size)
+    nemesis = replace(NEMESIS, duration=log_uniform(rng, 0.5, 10.0))
+    sim.inject_random_faults(nemesis, until=12.0)
+    for name in rng.sample(names(size), rng.randint(1, size - 1)):
+        sim.at(rng.uniform(12.5, 16.0)).crash(name)
     return sim
 
 
 RANDOM_FAULTS = Sweep(
     faults_then_crash,
-    until=30.0,
+    until=50.0,
+    asynchronous=True,
     final_checks=(Complete,),
     aimed=True,
     work=Delivers("Ack"),

@@ -5,7 +5,7 @@ from __future__ import annotations
 from contextlib import suppress
 from random import Random
 
-from lessons.check import invariant, linearizable, models, with_mixin
+from lessons.check import invariant, linearizable, log_uniform, models, with_mixin
 from lessons.minimal.sharding import (
     ConfigManager,
     Record,
@@ -23,6 +23,7 @@ from lessons.sim import (
     Link,
     LogNormal,
     Nemesis,
+    Network,
     Simulation,
     State,
     Uniform,
@@ -56,6 +57,7 @@ def key_in(shard: str, name: str) -> str:
 
 
 CART = key_in("B", "Alice's cart")
+OTHER_KEYS = (key_in("B", "list"), key_in("A", "note"), key_in("C", "address"))
 
 
 @message
@@ -155,14 +157,14 @@ class Operator(Client):
 
 
 class BusyShopper(Shopper):
-    """Reads and writes two keys at random."""
+    """Reads and writes the cart and other keys at random."""
 
     async def session(self) -> None:
         """Perform ten operations, writing a distinct value each time."""
         for number in range(10):
             await self.sleep(self.rng.uniform(0.0, 0.05))
             value = self.rng.choice((None, f"{self.name} {number}"))
-            await self.perform(self.rng.choice((CART, CART, "note")), value)
+            await self.perform(self.rng.choice((CART, CART, CART, *OTHER_KEYS)), value)
 
 
 class BusyOperator(Operator):
@@ -176,13 +178,14 @@ class BusyOperator(Operator):
 
 
 class RacingOperator(Operator):
-    """Makes competing requests to move the cart's shard among three servers."""
+    """Makes competing requests to move shards among three servers."""
 
     async def session(self) -> None:
         """Do not wait for one request before making the next."""
         for _ in range(6):
             for target in self.rng.sample((*SERVERS, "s3"), 2):
                 self.spawn(start_move(self, "B", target))
+            self.spawn(start_move(self, self.rng.choice("AC"), target))
             await self.sleep(self.rng.uniform(0.0, 0.3))
 
 
@@ -349,7 +352,8 @@ def busy_store(
     sim.add(SERVERS, with_mixin(design, WatchedServer), initial=SHARDS)
     sim.add(("alice", "bob", "carol"), BusyShopper)
     sim.add("operator", operator)
-    sim.inject_random_faults(Nemesis(("crash",), every=0.5, duration=0.05), until=1.5)
+    outage = log_uniform(sim.world.rng_for("outages"), 0.01, 0.5)
+    sim.inject_random_faults(Nemesis(("crash",), every=0.5, duration=outage), until=1.5)
     return sim
 
 
@@ -397,4 +401,47 @@ def racing_moves(seed: int) -> Simulation:
     sim = busy_store(seed, operator=RacingOperator)
     sim.add("s3", WatchedServer, initial=SHARDS)
     sim.at(0.0).set_link(loss=0.05, latency=LogNormal(0.005, 1.0))
+    return sim
+
+
+def hot_cart(seed: int) -> Simulation:
+    """Clients have fast links, and overtake the retries between unreliable servers."""
+    rng = Random(seed)
+    lossy = Link(Uniform(0.001, 0.01), loss=rng.choice((0.2, 0.4)), duplicate=0.1)
+    links = {("s1", "s2"): lossy, ("s2", "s1"): lossy}
+    network = Network(Link(Uniform(0.001, 0.004)), links)
+    sim = Simulation(seed, network=network, invariants=[OneEntryPerEpoch])
+    sim.add("config", WatchedManager, initial=SHARDS)
+    sim.add(SERVERS, WatchedServer, initial=SHARDS)
+    clients = ("alice", "bob", "carol")
+    sim.add(clients, Shopper)
+    sim.add("operator", BusyOperator)
+    for number in range(rng.randint(30, 60)):
+        faults, client = sim.at(rng.uniform(0.0, 0.7)), rng.choice(clients)
+        if rng.random() < 0.35:
+            faults.ask(client, "write", [f"{client} {number}"])
+        else:
+            faults.ask(client, "read")
+    return sim
+
+
+def stalled_move(seed: int) -> Simulation:
+    """A node is down or cut off for up to 30 s, from some step of a migration on."""
+    rng = Random(seed)
+    sim = cluster(seed)
+    sim.apply(script("0.01 alice write milk; 0.1 operator move s2"))
+    start = rng.uniform(0.12, 0.19)
+    end = start + log_uniform(rng, 0.2, 30.0)
+    node, other = rng.sample((*SERVERS, "config"), 2)
+    if rng.random() < 0.4:
+        sim.at(start).crash(node)
+        sim.at(end).restart(node)
+    else:
+        sim.at(start).cut(node, other)
+        sim.at(end).heal()
+    for number, time in enumerate((start, end - 0.2, end + 0.3), 1):
+        writer, reader = rng.sample(("alice", "bob"), 2)
+        if rng.random() < 0.6:
+            sim.at(time).ask(writer, "write", [f"{writer} {number}"])
+        sim.at(time + 0.1).ask(reader, "read")
     return sim

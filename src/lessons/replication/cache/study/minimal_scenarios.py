@@ -7,7 +7,7 @@ from contextlib import suppress
 from random import Random
 from typing import Any
 
-from lessons.check import invariant, with_mixin
+from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal.cache import (
     CacheAsideClient,
     CacheNode,
@@ -278,7 +278,8 @@ def busy_shop(seed: int | str, design: type[CacheNode] = CacheNode) -> Simulatio
     cache = with_mixin(design, WatchedCache)
     sim.add("cache", cache, capacity=6, ttl=SHORT_TTL, lease_time=SHORT_LEASE)
     sim.add(CLIENTS, BusyClient, timeout=0.1, retry_delay=0.03)
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.5, duration=0.1)
+    outage = log_uniform(sim.world.rng_for("outages"), 0.01, 1.0)
+    nemesis = Nemesis(("crash", "pause", "partition"), every=0.5, duration=outage)
     sim.inject_random_faults(nemesis, until=1.5)
     return sim
 
@@ -288,7 +289,7 @@ def random_reads(seed: int) -> Simulation:
     rng = Random(seed)
     sim = shop(
         seed,
-        query_time=rng.uniform(0.01, 0.3),
+        query_time=log_uniform(rng, 0.02, 1.8),
         ttl=rng.uniform(0.1, 1.0),
         lease_time=2.0,
     )
@@ -319,6 +320,31 @@ def racing_writes(seed: int) -> Simulation:
         sim.at(start + rng.uniform(0.2, 0.9)).ask("alice", "read")
     sim.at(3).cut("bob", "cache")
     sim.at(4).heal()
+    return sim
+
+
+def lost_deletes(seed: int) -> Simulation:
+    """A writer cannot reach the cache, while others read at any rate and speed.
+
+    A load may outlast its lease, and the cache's time of day may jump.
+    """
+    rng = Random(seed)
+    sim = Simulation(seed, network=Link(Constant(0.005)), invariants=(NoStaleReads,))
+    sim.add("database", SlowDatabase, query_time=log_uniform(rng, 0.01, 1.0))
+    sim.add("cache", WatchedCache, ttl=SHORT_TTL, lease_time=SHORT_LEASE)
+    writer = rng.choice(CLIENTS)
+    for name in CLIENTS:
+        sim.add(name, WatchedClient, timeout=0.03 if name == writer else 3.0)
+    readers = [name for name in CLIENTS if name != writer]
+    sim.at(0.0).cut(writer, "cache")
+    time, pause = 0.01, log_uniform(rng, 0.1, 1.5)
+    for number in range(12):
+        sim.at(time).ask(rng.choice(readers), "read")
+        if number % 4 == 0:
+            sim.at(time + rng.uniform(0, 0.1)).ask(writer, "write", [11 + number])
+        if rng.random() < 0.1:
+            sim.at(time + 0.1).step_clock("cache", rng.uniform(-5, 5))
+        time += pause * rng.uniform(0.3, 1.0)
     return sim
 
 

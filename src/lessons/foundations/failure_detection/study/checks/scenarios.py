@@ -89,4 +89,4 @@ SWEEPS = {
     ),
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"mild": 50, "survivor": 50, "restarts": 15, "minimal": 30}
+LISTING_SWEEPS = {"mild": 50, "survivor": 40, "restarts": 12, "minimal": 20}

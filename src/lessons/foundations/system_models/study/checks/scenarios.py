@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 from typing import Literal
 
-from lessons.check import Delivers, Sweep, with_mixin
+from lessons.check import Delivers, Sweep, log_uniform, with_mixin
 from lessons.foundations.system_models.study.checks.invariants import (
     BROADCAST_INVARIANTS,
     AtMostOnce,
@@ -87,8 +87,31 @@ def busy_account(seed: int, server: type[Account] = Account) -> Simulation:
 def full_disk(seed: int) -> Simulation:
     """Like ``busy_account``, but the server's disk is also full for a while."""
     sim = busy_account(seed)
-    sim.at(0.2).limit_disk("server", 0)
-    sim.at(0.4).limit_disk("server", None)
+    rng = Random(seed)
+    start = rng.uniform(0.0, 0.4)
+    sim.at(start).limit_disk("server", 0)
+    sim.at(start + log_uniform(rng, 0.05, 1.0)).limit_disk("server", None)
+    return sim
+
+
+def plan_outage(sim: Simulation, rng: Random, start: float, link: list[str]) -> None:
+    """Cut one direction of a link for up to 30 s, and later repeat old messages."""
+    end = start + log_uniform(rng, 0.1, 30.0)
+    sim.at(start).cut(*link)
+    sim.at(end).heal()
+    sim.at(end + log_uniform(rng, 0.1, 60.0)).replay_messages(30)
+
+
+def account_outage(seed: int) -> Simulation:
+    """One to three clients make few or many deposits, and one client is cut off."""
+    rng = Random(seed)
+    sim = Simulation(seed, network=LOSSY, invariants=(AtMostOnce,))
+    sim.add("server", WatchedAccount)
+    clients = ("alice", "bob", "carol")[: rng.randint(1, 3)]
+    for name in clients:
+        sim.add(name, Depositor, deposits=round(log_uniform(rng, 2, 120)))
+    link = rng.sample(("server", rng.choice(clients)), 2)
+    plan_outage(sim, rng, rng.uniform(0.0, 0.2), link)
     return sim
 
 
@@ -182,11 +205,14 @@ def busy_shops(
     sim = Simulation(seed, network=LOSSY, invariants=BROADCAST_INVARIANTS)
     if not fifo:
         sim.set_invariants((BroadcastIntegrity, BroadcastAgreement))
-    sim.add(NODES, with_mixin(design, Shop))
     rng = Random(seed)
-    for price in range(1, 7):
-        sim.at(0.03 * price).ask(rng.choice(NODES), "set_price", ["tea", price])
-    for node in rng.sample(NODES, rng.randint(0, crashes)):
+    nodes = (*NODES, "shop4")[: rng.randint(2, 5)]
+    sim.add(nodes, with_mixin(design, Shop))
+    origins = rng.sample(nodes, rng.randint(1, len(nodes)))
+    for _ in range(24 // len(nodes)):
+        request = ["tea", rng.randint(1, 6)]  # Two updates may have the same text.
+        sim.at(rng.uniform(0.01, 0.2)).ask(rng.choice(origins), "set_price", request)
+    for node in rng.sample(nodes, rng.randint(0, min(crashes, len(nodes) - 1))):
         sim.at(rng.uniform(0.03, 0.3)).crash(node)
     nemesis = Nemesis(("pause", "partition", "one_way"), every=0.08, duration=0.1)
     sim.inject_random_faults(nemesis, until=0.3)
@@ -207,6 +233,21 @@ def relay_crashes(seed: int) -> Simulation:
     return sim
 
 
+def shop_outage(seed: int) -> Simulation:
+    """With only one shop, no relay can make up for a link that gives up or forgets."""
+    rng = Random(seed)
+    design = rng.choice((BestEffortBroadcast, FifoBroadcast))
+    sim = Simulation(seed, network=LOSSY, invariants=BROADCAST_INVARIANTS)
+    if design is BestEffortBroadcast:
+        sim.set_invariants((BroadcastIntegrity, BroadcastAgreement))
+    sim.add(NODES[:2], with_mixin(design, Shop))
+    for price in range(round(log_uniform(rng, 1, 40))):
+        sim.at(0.01).ask("server", "set_price", ["tea", price])
+    plan_outage(sim, rng, 1.0, rng.sample(NODES[:2], 2))
+    sim.at(1.01).ask("server", "set_price", ["coffee", 5])
+    return sim
+
+
 RPC_CHECKS = (RepliesMatchBalance, ExactlyOnce)
 BROADCAST_CHECKS = (BroadcastValidity, SurvivorsAgree)
 SWEEPS = {
@@ -216,6 +257,7 @@ SWEEPS = {
         until=1.5,
         final_checks=BROADCAST_CHECKS,
         aimed=True,
+        asynchronous=True,
     ),
     # The hold-back queue of FIFO broadcast would hide a duplicate from the layer below.
     "unordered": Sweep(
@@ -234,12 +276,16 @@ SWEEPS = {
         aimed=True,
     ),
     "relays": Sweep(relay_crashes, 0.5, BROADCAST_CHECKS, work=Delivers("Packet")),
-    "full_disk": Sweep(full_disk, until=10.0, final_checks=RPC_CHECKS, aimed=True),
+    "full_disk": Sweep(full_disk, 10.0, RPC_CHECKS, aimed=True, asynchronous=True),
+    "account_outage": Sweep(account_outage, 100.0, RPC_CHECKS),
+    "shop_outage": Sweep(shop_outage, 100.0, BROADCAST_CHECKS),
 }
 LISTING_SWEEPS = {
-    "full_disk": 50,
+    "full_disk": 30,
     "relays": 100,
-    "best_effort": 30,
-    "unordered": 15,
-    "broadcast": 25,
+    "best_effort": 20,
+    "unordered": 10,
+    "broadcast": 18,
+    "account_outage": 12,
+    "shop_outage": 20,
 }

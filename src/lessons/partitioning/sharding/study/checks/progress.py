@@ -46,7 +46,7 @@ def names_of(sim: Simulation, base: type) -> list[str]:
     return [name for name, kind in sim.kinds.items() if issubclass(kind, base)]
 
 
-def MinimalMigrationsFinish(sim: Simulation) -> str | None:
+def EveryMigrationFinishes(sim: Simulation) -> str | None:
     """The migration of shard B ends, and another reaches its target.
 
     Without the second condition, a server could pass by cancelling every migration.
@@ -68,7 +68,7 @@ def MinimalMigrationsFinish(sim: Simulation) -> str | None:
     return None
 
 
-def MinimalRequestsAreAnswered(sim: Simulation) -> Iterator[str]:
+def NewRequestsAreAnswered(sim: Simulation) -> Iterator[str]:
     """Every client can write and read in the shard that has moved."""
     key = key_in("B", "probe")
 

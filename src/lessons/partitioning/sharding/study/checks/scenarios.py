@@ -138,8 +138,8 @@ def hot_key(seed: int) -> Simulation:
 
 MINIMAL_CHECKS = (
     Linearizable,
-    progress.MinimalMigrationsFinish,
-    progress.MinimalRequestsAreAnswered,
+    progress.EveryMigrationFinishes,
+    progress.NewRequestsAreAnswered,
 )
 SWEEPS = {
     "shop": Sweep(
@@ -162,7 +162,9 @@ SWEEPS = {
         operations=("steps",),
         aimed=True,
     ),
-    "minimal": Sweep(minimal_scenarios.busy_store, 4.0, MINIMAL_CHECKS, aimed=True),
+    "minimal": Sweep(
+        minimal_scenarios.busy_store, 4.0, MINIMAL_CHECKS, aimed=True, asynchronous=True
+    ),
     "hot_key": Sweep(hot_key, 5.5, Linearizable, work=Succeeds("put")),
     "minimal_links": Sweep(
         minimal_scenarios.broken_links, 3.0, MINIMAL_CHECKS, aimed=True
@@ -172,14 +174,18 @@ SWEEPS = {
         minimal_scenarios.racing_moves, 4.0, MINIMAL_CHECKS, aimed=True
     ),
     "minimal_returns": Sweep(minimal_scenarios.interrupted_moves, 2.1, MINIMAL_CHECKS),
+    "minimal_hot": Sweep(minimal_scenarios.hot_cart, 1.2, Linearizable),
+    "minimal_stalls": Sweep(minimal_scenarios.stalled_move, 31.0, MINIMAL_CHECKS),
     "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 10,
-    "minimal_returns": 20,
-    "minimal_races": 20,
-    "minimal": 20,
-    "minimal_links": 10,
+    "minimal_returns": 15,
+    "minimal_races": 8,
+    "minimal": 8,
+    "minimal_links": 5,
+    "minimal_stalls": 20,
+    "minimal_hot": 30,
 }
 
 

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from random import Random
 
-from lessons.check import input_sweep, invariant
+from lessons.check import input_sweep, invariant, log_uniform
 from lessons.check.check_result import CheckResult
 from lessons.minimal.cache import LRUCache, Record
 from lessons.replication.cache import POLICIES, Cache
@@ -42,8 +42,30 @@ def lfu_follows_a_change_of_popularity(rng: Random) -> CheckResult:
     return None if ratio >= 0.75 else f"{entries} entries get {ratio:.0%} of LRU's hits"
 
 
-@invariant("The minimal cache respects its capacity, and returns only live records.")
-def BoundedAndFresh(rng: Random) -> CheckResult:
+@invariant("The entries of a cache never take more bytes than its capacity.")
+def WithinCapacity(rng: Random) -> CheckResult:
+    """Put, get and delete records, some of whose characters take two bytes."""
+    cache = LRUCache(capacity := rng.randint(4, 16))
+    steps = []
+    for now in range(round(log_uniform(rng, 4, 40))):
+        key, other = rng.choices("abcdé", k=2)
+        value = rng.choice("1£") * rng.choice((0, 1, 1, 2, 3, capacity - 1, capacity))
+        cache.put(key, Record(value, now), now + rng.choice((1.5, 9.5)))
+        steps.append(f"put {key} = “{value}”")
+        texts = (name + entry.record.value for name, entry in cache.entries.items())
+        if (used := len("".join(texts).encode())) > capacity:
+            return f"a cache of {capacity} bytes holds {used} after: {'; '.join(steps)}"
+        if rng.random() < 0.2:
+            cache.delete(other)
+            steps.append(f"delete {other}")
+        else:
+            cache.get(other, now)
+            steps.append(f"get {other}")
+    return None
+
+
+@invariant("A cache returns only a key's latest record, and only until it expires.")
+def OnlyLiveRecords(rng: Random) -> CheckResult:
     """Put a record and get one every second. Any eviction policy passes."""
     cache = LRUCache(8)
     latest = {}
@@ -55,9 +77,6 @@ def BoundedAndFresh(rng: Random) -> CheckResult:
         cache.put(key, record, expires)
         latest[key] = (record, expires)
         steps.append(f"put {key} = {record.value} at {now} s until {expires} s")
-        used = sum(len(k + entry.record.value) for k, entry in cache.entries.items())
-        if used > 8:
-            return f"a cache of 8 bytes holds {used} after: {'; '.join(steps)}"
         steps.append(f"get {wanted}")
         expected, deadline = latest.get(wanted, (None, 0))
         found = cache.get(wanted, now)
@@ -71,12 +90,14 @@ def KeepsWhatFits(rng: Random) -> CheckResult:
     cache = LRUCache(200)
     keys = rng.choices("abc", k=50)
     for key in keys:
+        cache.put("old", Record("10000", 1), expires=0)
+        cache.get("old", now=1)  # An expired record must give its room back.
         cache.put(key, Record("10000", 1), expires=10)
     missing = [key for key in keys if cache.get(key, now=1) is None]
     return f"{missing[0]}, one of three small records, is missing" if missing else None
 
 
-MINIMAL_INPUTS = input_sweep(BoundedAndFresh, KeepsWhatFits)
+MINIMAL_INPUTS = input_sweep(WithinCapacity, OnlyLiveRecords, KeepsWhatFits)
 INPUT_SWEEP = input_sweep(
     capacity_and_expiry_are_respected,
     hit_ratio_is_near_lru,

@@ -136,6 +136,7 @@ SWEEPS = {
         until=4.0,
         final_checks=minimal_scenarios.BoundedStaleness,
         aimed=True,
+        asynchronous=True,
         work=Changes("completed"),
     ),
     "minimal_races": Sweep(
@@ -146,6 +147,12 @@ SWEEPS = {
             minimal_scenarios.WriteCompletes,
             minimal_scenarios.LoadIsTakenOver,
         ),
+    ),
+    "minimal_deletes": Sweep(
+        minimal_scenarios.lost_deletes,
+        20.0,
+        minimal_scenarios.BoundedStaleness,
+        work=Changes("completed"),
     ),
     "minimal_inputs": MINIMAL_INPUTS,
     "cancellations": Sweep(
@@ -158,7 +165,8 @@ SWEEPS = {
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
 LISTING_SWEEPS = {
     "minimal_races": 60,
-    "readers": 20,
-    "minimal_inputs": 100,
-    "minimal": 25,
+    "readers": 40,
+    "minimal_inputs": 200,
+    "minimal": 35,
+    "minimal_deletes": 60,
 }

@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from dataclasses import replace
 from functools import partial
+from random import Random
 
-from lessons.check import Succeeds, Sweep, variant, with_mixin
+from lessons.check import Succeeds, Sweep, log_uniform, variant, with_mixin
 from lessons.minimal.consistency_models import (
     Follower,
     Leader,
@@ -205,6 +206,40 @@ def late_duplicates(seed: int) -> Simulation:
     return sim
 
 
+def long_outages(seed: int) -> Simulation:
+    """Faults may outlast a client's timeout, and old messages arrive again."""
+    sim = cluster(seed=seed, network=random_network(faults=True))
+    rng = Random(seed)
+    add_workload(sim, rng.choice((FOLLOWERS, ("leader", *FOLLOWERS))))
+    outage = log_uniform(rng, 0.02, 3.0)
+    sim.inject_random_faults(replace(FAULTS, duration=outage), until=1.0 + outage)
+    if rng.random() < 0.5:  # A follower that clients can still reach falls behind.
+        sim.at(rng.uniform(0, 0.5)).cut("leader", rng.choice(FOLLOWERS))
+        sim.at(1.0 + outage).heal()
+    sim.at(rng.uniform(0.3, 1.5)).replay_messages(20)
+    return sim
+
+
+def long_sessions(seed: int) -> Simulation:
+    """Clients write the same few values again and again, and sometimes restart."""
+    rng = Random(seed)
+    sim = cluster(seed=seed, network=Network(Link(Uniform(0.001, 0.01))))
+    sim.set_invariants((LogPrefix,))  # The others tell writes apart by their values.
+    clients = rng.sample(CLIENTS, rng.randint(1, 2))
+    keys = rng.choice(("x", "xy"))
+    for step in range(1, round(log_uniform(rng, 5, 40))):
+        time, client = step / 10, rng.choice(clients)
+        if rng.random() < 0.2:
+            # A new session starts with a write, so it sees all that the old one saw.
+            sim.at(time - 0.001).restart(rng.choice((client, *FOLLOWERS)))
+        sim.at(time).ask(client, "put", [rng.choice(keys), rng.randrange(3)])
+        if rng.random() < 0.2:
+            sim.at(time + 0.025).replay_messages(20)
+        replica = rng.choice(("leader", *FOLLOWERS))
+        sim.at(time + 0.05).ask(client, "get", [rng.choice(keys), replica])
+    return sim
+
+
 def busy_shards(
     seed: int,
     reads: ReadPolicy = ReadPolicy.SESSION,
@@ -224,14 +259,18 @@ def busy_shards(
 
 SWEEPS = {
     "minimal": Sweep(
-        partial(busy_cluster, faults=True),
+        long_outages,
         10.0,
         (Sequential, Convergence),
         aimed=True,
+        asynchronous=True,
         work=Succeeds("put"),
     ),
     "minimal_duplicates": Sweep(
         late_duplicates, 6.0, (Sequential, AllAnswered, Convergence)
+    ),
+    "minimal_sessions": Sweep(
+        long_sessions, 6.0, (Sequential, Convergence), work=Succeeds("put")
     ),
     "session": Sweep(
         partial(busy_shards, faults=True),
@@ -249,4 +288,4 @@ SWEEPS = {
     ),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_duplicates": 40, "minimal": 50}
+LISTING_SWEEPS = {"minimal_duplicates": 25, "minimal": 50, "minimal_sessions": 25}

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections import Counter
+from dataclasses import replace
 from random import Random
 from typing import Any, ClassVar
 
@@ -64,9 +65,11 @@ class Tracked:
         return Tracked(crdt, _union(self.seen, {replica: len(log)}), log)
 
     def merge(self, other: Tracked) -> Tracked:
-        """Merge the states and the version vectors, and keep the local log."""
+        """Merge the states and the version vectors, and keep the longer log."""
         seen = _union(self.seen, other.seen)
-        return Tracked(self.crdt.merge(other.crdt), seen, self.log)
+        return Tracked(
+            self.crdt.merge(other.crdt), seen, max(self.log, other.log, key=len)
+        )
 
 
 @message
@@ -131,6 +134,8 @@ class WatchedReplica(Replica):
     def on_gossip(self, sender: str, gossip: Gossip) -> None:
         """Merge a state, and remember the inputs if anything has changed."""
         before = self.crdt
+        # The sender's log must neither make equal states differ, nor replace ours.
+        gossip = replace(gossip, state=replace(gossip.state, log=self.log))
         try:
             super().on_gossip(sender, gossip)
         except DiskFull:  # Nothing has changed, and later gossip repeats the state.
@@ -145,6 +150,14 @@ class Phone(SetCommands, WatchedReplica):
     def ask_send(self, to: str) -> None:
         """Send the whole state to another phone."""
         self.send(to, Gossip(self.state))
+
+
+class ScriptedReplica(Phone):
+    """Holds any type, and makes a random update when a script says so."""
+
+    def ask_update(self, choices: int = 3) -> None:
+        """Make an update with one of this many different arguments."""
+        self.do(*random_update(self.crdt, self.rng, choices))
 
 
 class BusyReplica(WatchedReplica):
@@ -166,9 +179,11 @@ class BusyReplica(WatchedReplica):
             self.completed += 1
 
 
-def random_update(crdt: Any, rng: Random) -> tuple[str, tuple[Any, ...]]:
+def random_update(
+    crdt: Any, rng: Random, choices: int = 3
+) -> tuple[str, tuple[Any, ...]]:
     """Choose the name and arguments of an update that a minimal type supports."""
     names = ("increment", "decrement", "write", "add", "remove")
     name = rng.choice([each for each in names if hasattr(crdt, each)])
     arguments = (1, 2, 3) if hasattr(crdt, "increment") else ("a", "b", "c")
-    return name, (rng.choice(arguments),)
+    return name, (rng.choice(arguments[:choices]),)

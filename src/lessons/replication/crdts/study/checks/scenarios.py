@@ -3,11 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
+from dataclasses import replace
 from functools import partial
 from random import Random
 from typing import Any
 
-from lessons.check import Sweep, input_sweep, invariant, variant
+from lessons.check import Changes, Sweep, input_sweep, invariant, log_uniform, variant
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal import crdts as minimal
 from lessons.node import LessonsError, render
 from lessons.replication.crdts.causal_broadcast import CausalBroadcast
@@ -15,16 +17,17 @@ from lessons.replication.crdts.codec import KINDS
 from lessons.replication.crdts.gossip import DeltaGossip, StateGossip
 from lessons.replication.crdts.op_based import OpDelta
 from lessons.replication.crdts.replica import LoggedUpdate, Replica
+from lessons.replication.crdts.study.checks import laws
 from lessons.replication.crdts.study.checks.audit import (
     SPECIFICATIONS,
     comparable,
     format_value,
     updates_in,
 )
-from lessons.replication.crdts.study.checks.laws import Inflationary, MergeLaws
 from lessons.replication.crdts.study.checks.observation import (
     BusyReplica,
     Phone,
+    ScriptedReplica,
     Tracked,
     random_update,
 )
@@ -308,41 +311,93 @@ MINIMAL_TYPES = (
 )
 
 
+def random_names(rng: Random) -> tuple[str, ...]:
+    """Draw the names of two to four replicas."""
+    return (*NAMES, "dave")[: rng.choice((2, 3, 3, 4))]
+
+
 def minimal_trial(seed: int, crdt: type | None = None) -> Simulation:
-    """Inject faults into three minimal replicas. By default the seed picks the type."""
+    """Inject faults into minimal replicas. By default the seed picks the type."""
     crdt = crdt or MINIMAL_TYPES[seed % len(MINIMAL_TYPES)]
     disk = DiskModel(sync=0.001)
     rules = (*INVARIANTS, NoLostMerges)
     sim = Simulation(seed, network=NETWORK, disk=disk, invariants=rules)
-    sim.add(NAMES, BusyReplica, initial=crdt())
+    rng = sim.world.rng_for("scenario")
+    sim.add(random_names(rng), BusyReplica, initial=crdt())
     faults = ("crash", "pause", "partition", "one_way", "storm")
-    sim.inject_random_faults(Nemesis(faults, every=0.25, duration=0.3), until=2.0)
+    outage = log_uniform(rng, 0.02, 2.0)
+    sim.inject_random_faults(Nemesis(faults, every=0.25, duration=outage), until=2.0)
     return sim
 
 
-@invariant("Merges obey the three laws, and updates are inflationary.")
-def LawfulStates(rng: Random) -> Iterator[str]:
-    """Update and merge three replicas of each minimal type, without a network."""
+def random_exchanges(seed: int) -> Simulation:
+    """Replicas update a few elements, restart, and send states that may arrive late."""
+    rng = Random(seed)
+    crdt = rng.choice((*MINIMAL_TYPES, minimal.TombstoneSet, *[minimal.ORSet] * 3))
+    network = Link(Uniform(0.001, log_uniform(rng, 0.005, 0.2)), duplicate=0.1)
+    rules = (*INVARIANTS, NoLostMerges)
+    sim = Simulation(seed, network=network, disk=DiskModel(keep=0.0), invariants=rules)
+    names = random_names(rng)
+    sim.add(names, ScriptedReplica, initial=crdt(), period=3600.0)
+    choices = rng.choice((1, 1, 2, 3))
+    for step in range(1, round(log_uniform(rng, 15, 70))):
+        name, other = rng.sample(names, 2)
+        if rng.random() < 0.05:
+            sim.at(step / 100).restart(name)
+        elif rng.random() < 0.6:
+            sim.at(step / 100).ask(name, "update", [choices])
+        else:
+            sim.at(step / 100).ask(name, "send", [other])
+    return sim
+
+
+def long_offline(seed: int) -> Simulation:
+    """One replica is offline while the updates are made, and for up to a minute."""
+    sim = minimal_trial(seed)
+    sim.replan(())
+    rng = Random(seed)
+    sim.at(rng.random()).isolate(rng.choice(list(sim.kinds)))
+    sim.at(log_uniform(rng, 3.0, 60.0)).heal()
+    return sim
+
+
+def random_steps(crdt: type, rng: Random) -> Iterator[tuple[Any, Any]]:
+    """Update and merge replicas without a network. Yield each old and new state."""
+    states = {name: Tracked(crdt(), {}) for name in random_names(rng)}
+    choices = rng.randint(1, 3)
+    for _ in range(round(log_uniform(rng, 3, 60))):
+        name, other = rng.sample(list(states), 2)
+        before = states[name]
+        if rng.random() < 0.3:
+            states[name] = before.merge(replace(states[other], log=()))
+        else:
+            states[name] = before.apply(name, *random_update(before.crdt, rng, choices))
+        yield before.crdt, states[name].crdt
+
+
+@invariant("The merge is idempotent, commutative and associative.")
+def MergeLaws(rng: Random) -> Iterator[str]:
+    """Merge three states from a random history of each minimal type."""
     for crdt in MINIMAL_TYPES:
-        states = {name: Tracked(crdt(), {}) for name in NAMES}
-        for _ in range(rng.randint(1, 12)):
-            name, other = rng.sample(NAMES, 2)
-            before = states[name]
-            if rng.random() < 0.3:
-                states[name] = before.merge(states[other])
-            else:
-                states[name] = before.apply(name, *random_update(before.crdt, rng))
-            after = states[name].crdt
-            for reason in Inflationary(before.crdt, after):
-                yield f"when {render(before.crdt)} becomes {render(after)}, {reason}"
-        final = [state.crdt for state in states.values()]
-        for reason in MergeLaws(*final):
-            yield f"{reason}, among the states {render(final)}"
+        recent = [after for _, after in random_steps(crdt, rng)][-8:]
+        states = rng.sample(recent, 3)
+        for reason in laws.MergeLaws(*states):
+            yield f"{reason}, among the states {render(states)}"
+
+
+@invariant("A replica's new state includes its old one.")
+def Inflationary(rng: Random) -> Iterator[str]:
+    """Check every step of a random history of each minimal type."""
+    for crdt in MINIMAL_TYPES:
+        for before, after in random_steps(crdt, rng):
+            for reason in laws.Inflationary(before, after):
+                yield f"when {render(before)} becomes {render(after)}, {reason}"
 
 
 def EventualConvergence(sim: Simulation) -> str | None:
     """After the faults end, all replicas see every update and reach the same value."""
-    if converged(sim):
+    sim.run(max([sim.now, *(action.at for action in sim.planned)]))
+    if eventually(sim, lambda: converged(sim), within=10.0, every=0.25):
         return None
     values = [node.value for node in replicas(sim.state)]
     if all(value == values[0] for value in values):
@@ -353,15 +408,17 @@ def EventualConvergence(sim: Simulation) -> str | None:
 #: The sweeps that ``lessons sweep replication/crdts`` runs.
 SWEEPS = {
     "minimal": Sweep(
-        minimal_trial, until=6.0, final_checks=EventualConvergence, aimed=True
+        minimal_trial, 2.5, EventualConvergence, aimed=True, asynchronous=True
     ),
     "minimal_set": Sweep(
         minimal_trial,
-        until=6.0,
+        until=2.5,
         final_checks=EventualConvergence,
         parameters={"crdt": minimal.ORSet},
         aimed=True,
     ),
+    "minimal_exchanges": Sweep(random_exchanges, 1.0, work=Changes("seen")),
+    "minimal_offline": Sweep(long_offline, 2.5, EventualConvergence),
     "deltas": Sweep(trial, until=6.0, final_checks=EventualConvergence, aimed=True),
     "states": Sweep(
         partial(trial, node=StateGossip),
@@ -375,7 +432,13 @@ SWEEPS = {
         final_checks=EventualConvergence,
         aimed=True,
     ),
-    "laws": input_sweep(LawfulStates),
+    "laws": input_sweep(MergeLaws, Inflationary),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal": 30, "minimal_set": 10, "laws": 40}
+LISTING_SWEEPS = {
+    "minimal": 20,
+    "minimal_set": 5,
+    "minimal_exchanges": 70,
+    "minimal_offline": 3,
+    "laws": 60,
+}

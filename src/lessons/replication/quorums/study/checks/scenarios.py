@@ -31,7 +31,7 @@ from lessons.replication.quorums.study.checks.workload import (
 )
 from lessons.replication.quorums.study.minimal_scenarios import (
     QuorumSuffices,
-    busy_register,
+    any_busy_register,
     unequal_quorums,
     unfinished_writes,
 )
@@ -348,9 +348,9 @@ def long_partition(seed: int) -> Simulation:
 #: The sweeps that ``lessons sweep replication/quorums`` runs.
 SWEEPS = {
     "minimal": Sweep(
-        busy_register, until=10.0, final_checks=(Linearizable,), aimed=True
+        any_busy_register, 10.0, Linearizable, aimed=True, asynchronous=True
     ),
-    "minimal_unequal": Sweep(unequal_quorums, 5.0, work=Succeeds("write")),
+    "minimal_unequal": Sweep(unequal_quorums, 8.0, work=Succeeds("write")),
     "minimal_unfinished": Sweep(unfinished_writes, 5.0, QuorumSuffices),
     "store": Sweep(
         random_faults,
@@ -381,4 +381,4 @@ SWEEPS = {
     "partition": Sweep(long_partition, 3.5, STORE_INVARIANTS, work=Succeeds("put")),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_unfinished": 40, "minimal": 40, "minimal_unequal": 12}
+LISTING_SWEEPS = {"minimal_unfinished": 20, "minimal": 18, "minimal_unequal": 70}
