@@ -1,14 +1,14 @@
 """Checks of the minimal clocks on random exchanges and events."""
 
 from collections.abc import Callable, Iterator
-from itertools import product
+from itertools import pairwise, product
 from random import Random
 from typing import Any, NamedTuple
 
-from lessons.check import input_sweep, invariant
+from lessons.check import input_sweep, invariant, log_uniform
 from lessons.minimal import clocks as minimal
 
-NODES = ("Alice", "Bob", "Carol")
+NODES = ("Alice", "Bob", "Carol", "Dave", "Eve")
 
 
 class Event(NamedTuple):
@@ -19,13 +19,16 @@ class Event(NamedTuple):
     text: str
 
 
-def histories(rng: Random, clock_of: Callable[[str], Any]) -> Iterator[list[Event]]:
+def histories(
+    rng: Random, clock_of: Callable[[str, list[str]], Any]
+) -> Iterator[list[Event]]:
     """Yield a history after each of its events, so that a failing one is short."""
-    clocks = {name: clock_of(name) for name in NODES}
-    pasts: dict[str, frozenset[int]] = dict.fromkeys(NODES, frozenset())
+    names = rng.sample(NODES, rng.randint(2, 5))
+    clocks = {name: clock_of(name, names) for name in names}
+    pasts: dict[str, frozenset[int]] = dict.fromkeys(names, frozenset())
     events: list[Event] = []
-    for number in range(1, 13):
-        name = rng.choice(NODES)
+    for number in range(1, round(log_uniform(rng, 6, 40))):
+        name = rng.choice(names)
         pasts[name] |= {number}
         if events and rng.random() < 0.6:
             sent = rng.choice(events)
@@ -50,7 +53,7 @@ def story(events: list[Event], first: Event, second: Event) -> str:
 @invariant("The true offset lies within the reported error bound.")
 def TimeWithinErrorBound(rng: Random) -> Iterator[str]:
     """Choose the offset and the delays, and derive the timestamps from them."""
-    t1, request, handling, response = rng.choices(range(0, 60, 10), k=4)
+    t1, request, handling, response = rng.choices((0, 0, 1, 10, 25, 50), k=4)
     truth = rng.randrange(-500, 500, 10)
     t2 = t1 + request + truth
     times = (t1, t2, t2 + handling, t1 + request + handling + response)
@@ -62,22 +65,29 @@ def TimeWithinErrorBound(rng: Random) -> Iterator[str]:
 @invariant("A cause has a smaller timestamp than its effect.")
 def ClockCondition(rng: Random) -> Iterator[str]:
     """Include receive events, and wall clocks that jump in both directions."""
-    for clock_of in (
-        lambda name: minimal.LamportClock(),
-        lambda name: minimal.HybridClock(lambda: rng.randint(1, 5)),
-    ):
+    jump = rng.choice((1, 1, 1000, 10**9))
+    kinds: tuple[Callable[[str, list[str]], Any], ...] = (
+        lambda name, names: minimal.LamportClock(),
+        lambda name, names: minimal.HybridClock(lambda: jump * rng.randint(1, 5)),
+    )
+    for clock_of in kinds:
         for events in histories(rng, clock_of):
             effect = events[-1]
             for cause in events:
                 if cause.past < effect.past and not cause.timestamp < effect.timestamp:
                     yield f"{story(events, cause, effect)}, which is no larger"
+        clock = clock_of(NODES[0], list(NODES))
+        burst = [clock.tick() for _ in range(round(log_uniform(rng, 2, 2000)))]
+        for earlier, later in pairwise(burst):
+            if not earlier < later:
+                yield f"in a burst of events, a clock ticks from {earlier} to {later}"
 
 
 @invariant("Vector timestamps are ordered exactly by happens-before.")
 def StrongClockCondition(rng: Random) -> Iterator[str]:
     """Compare every pair of events, including each with itself."""
-    for events in histories(rng, lambda name: minimal.VectorClock(name, NODES)):
-        for x, y in product(events, repeat=2):
+    for events in histories(rng, minimal.VectorClock):
+        for x, y in (*product(events, events[-1:]), *product(events[-1:], events)):
             answer = minimal.happens_before(x.timestamp, y.timestamp)
             if answer != (x.past < y.past):
                 yield f"{story(events, x, y)}, but happens_before returns {answer}"
@@ -88,10 +98,13 @@ def CloseToWallClock(rng: Random) -> Iterator[str]:
     """With a single node, these two bounds are the same."""
     readings = [1000]
     clock = minimal.HybridClock(lambda: readings[-1])
+    stamps = [clock.tick()]
     for _ in range(5):
-        time, _counter = clock.tick()
+        receives = rng.random() < 0.5
+        stamps.append(clock.receive(rng.choice(stamps)) if receives else clock.tick())
+        time, _counter = stamps[-1]
         if time != readings[-1]:
-            yield f"after ticks at the wall-clock times {readings}, the time is {time}"
+            yield f"after events at the wall-clock times {readings}, the time is {time}"
         readings.append(readings[-1] + rng.choice((0, 1, 50)))
 
 

@@ -108,8 +108,8 @@ def branch(moment: Moment, name: str) -> Box:
 
 
 def draw_bank(moment: Moment) -> Content:
-    """Draw the three branches and, once it is complete, the snapshot's total."""
-    alice, bob, carol = (branch(moment, name) for name in PEOPLE)
+    """Draw the branches and, once it is complete, the snapshot's total."""
+    alice, bob, *others = (branch(moment, each.name) for each in moment.servers)
     pair = Responsive(
         Row([alice, bob], gap=220, align="start"),
         Row([alice, bob], gap=70, align="start"),
@@ -119,7 +119,8 @@ def draw_bank(moment: Moment) -> Content:
     if total is not None:
         tone = "failed" if moment.violation else "ok"
         result = Chip(f"snapshot: {total} coins", tone=tone)
-    return [Column([pair, carol], gap=50), result]
+    below = [Row(others, gap=70, align="start")] if len(others) > 1 else others
+    return [Column([pair, *below], gap=50), result]
 
 
 def label(message: object) -> str:

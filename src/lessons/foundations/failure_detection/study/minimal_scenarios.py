@@ -185,13 +185,18 @@ def lone_survivor(seed: int, design: type[SwimNode] = SwimNode) -> Simulation:
 
 
 def two_outages(seed: int) -> Simulation:
-    """A member crashes and restarts twice, and may be declared dead each time."""
+    """A member crashes or pauses twice, and may be declared dead each time."""
     sim = fixed_group(seed)
     rng = sim.world.rng_for("outages")
     member = rng.choice(names(4))
     for time in (0.5, 15.0):
-        sim.at(time).crash(member)
-        sim.at(time + rng.uniform(1, 10)).restart(member)
+        end = time + rng.uniform(1, 10)
+        if rng.random() < 0.5:
+            sim.at(time).crash(member)
+            sim.at(end).restart(member)
+        else:
+            sim.at(time).pause(member)
+            sim.at(end).resume(member)
     return sim
 
 

@@ -7,7 +7,7 @@ from contextlib import suppress
 from functools import lru_cache
 from typing import Any
 
-from lessons.check import Sweep, invariant, with_mixin
+from lessons.check import Sweep, invariant, log_uniform, with_mixin
 from lessons.foundations.merkle_trees.study.checks.invariants import Converged
 from lessons.minimal.merkle_trees import BucketTree, GetHashes, Item, Replica, Versions
 from lessons.node import TimedOut
@@ -183,12 +183,15 @@ def OnlyDifferences(sim: Simulation) -> Iterator[str]:
 
 
 def random_writes(seed: int, design: type[Replica] = Replica) -> Simulation:
-    """Three replicas accept writes during 5 s of crashes, partitions and loss."""
+    """Two to four replicas accept writes during 5 s of random faults."""
     network = Link(Uniform(0.001, 0.02), loss=0.05, duplicate=0.05)
     disk = DiskModel(keep=0.0)
     sim = Simulation(seed, network=network, disk=disk, invariants=[TreeMatchesStore])
-    sim.add(["n1", "n2", "n3"], with_mixin(design, RandomReplica))
-    nemesis = Nemesis(("crash", "pause", "partition"), every=0.7, duration=0.7)
+    rng = sim.world.rng_for("scenario")
+    names = ("n1", "n2", "n3", "n4")[: rng.randint(2, 4)]
+    sim.add(names, with_mixin(design, RandomReplica), bits=rng.randint(1, 3))
+    outage = log_uniform(rng, 0.1, 5.0)
+    nemesis = Nemesis(("crash", "pause", "partition"), every=0.7, duration=outage)
     sim.inject_random_faults(nemesis, until=5.0)
     return sim
 
@@ -201,10 +204,10 @@ class RandomReplica(WatchedReplica):
         self.spawn(self.write_randomly())
 
     async def write_randomly(self) -> None:
-        """Use coarse timestamps, so that some writes tie."""
+        """Use coarse timestamps and few values, so that writes tie in either."""
         while self.now < 5.0:
-            key, value = self.rng.choice(KEYS), str(self.rng.randrange(100))
-            item = Item(key, int(self.now / 2), value)
+            key, value = self.rng.choice(KEYS), str(self.rng.randrange(4))
+            item = Item(key, 9 + int(self.now / 2), value)
             self.store(item)
             self.note("wrote", item=item)
             await self.sleep(self.rng.uniform(0.3, 1.2))
@@ -224,6 +227,10 @@ def NewestWritesWin(sim: Simulation) -> Iterator[str]:
 
 
 MINIMAL_SWEEP = Sweep(
-    random_writes, until=20.0, final_checks=(Converged, NewestWritesWin), aimed=True
+    random_writes,
+    until=25.0,
+    final_checks=(Converged, NewestWritesWin),
+    aimed=True,
+    asynchronous=True,
 )
 PAIR_SWEEP = Sweep(few_differences, 5.0, (OnlyDifferences, Converged))

@@ -5,7 +5,6 @@ from __future__ import annotations
 from typing import Any
 
 from lessons.foundations.system_models.study.checks.invariants import display_name
-from lessons.foundations.system_models.study.checks.scenarios import NODES
 from lessons.minimal.system_models import Ack, Balance, Deposit, Packet, Update
 from lessons.trace import Changed, Fired, Trace
 from lessons.viz import Style
@@ -64,7 +63,11 @@ def price_list(moment: Moment, name: str) -> Box:
 
 def draw(moment: Moment) -> Content:
     """Draw the server above the shops."""
-    server, *shops = [price_list(moment, name) for name in NODES]
+    server, *shops = [price_list(moment, each.name) for each in moment.servers]
+    if len(shops) > 3:
+        return Column(
+            [server, Row(shops, gap=24, align="start", overflow="wrap")], gap=80
+        )
     return Responsive(
         Column([server, Row(shops, gap=100, align="start")], gap=80),
         Column([server, Row(shops, gap=4, align="start", overflow="keep")], gap=80),

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
@@ -26,6 +27,7 @@ from lessons.replication.cache.study.checks.invariants import (
 )
 from lessons.replication.cache.study.checks.workload import PriceOperation
 from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
+from lessons.trace import Sent
 
 KEY = "price"
 CLIENTS = ("alice", "bob", "carol")
@@ -299,6 +301,35 @@ def random_reads(seed: int) -> Simulation:
     return sim
 
 
+class Browser(WatchedClient):
+    """Reads three keys, in an order of its own."""
+
+    async def session(self) -> None:
+        """Pause briefly before each read."""
+        for key in self.rng.sample((KEY, "title", "stock"), 3):
+            await self.sleep(self.rng.uniform(0.0, 0.1))
+            await self.read_key(key)
+
+
+def several_keys(seed: int) -> Simulation:
+    """Loads of different keys overlap. Nothing expires, fails or is written."""
+    sim = Simulation(seed, network=Link(Uniform(0.001, 0.01)))
+    sim.add("database", SlowDatabase, query_time=log_uniform(Random(seed), 0.02, 0.5))
+    sim.add("cache", WatchedCache, capacity=1000, ttl=300.0, lease_time=2.0)
+    sim.add(CLIENTS, Browser, timeout=3.0)
+    return sim
+
+
+@invariant("A key that fits in the cache is loaded once, until it expires or changes.")
+def OneQueryPerKey(sim: Simulation) -> Iterator[str]:
+    """Count the queries of a run of ``several_keys``."""
+    messages = (sent.message for sent in sim.trace.only(Sent))
+    queries = Counter(each.key for each in messages if isinstance(each, Query))
+    for key, count in queries.items():
+        if count > 1:
+            yield f"the database was asked for “{key}” {count} times"
+
+
 def racing_writes(seed: int) -> Simulation:
     """Bob's writes race with loads and restarts, and his last delete is lost."""
     rng = Random(seed)
@@ -315,9 +346,11 @@ def racing_writes(seed: int) -> Simulation:
         sim.at(start).ask("alice", "read")
         sim.at(start + rng.uniform(0, 0.1)).ask("bob", "write", [10 + start])
         restarted = rng.choice(("cache", "database"))
-        sim.at(start + rng.uniform(0, 0.3)).restart(restarted)
+        sim.at(start + log_uniform(rng, 0.02, 0.3)).restart(restarted)
+        if rng.random() < 0.5:
+            sim.at(start - 0.001).restart(restarted)
         sim.at(start + rng.uniform(0.05, 0.15)).ask("carol", "read")
-        sim.at(start + rng.uniform(0.2, 0.9)).ask("alice", "read")
+        sim.at(start + log_uniform(rng, 0.15, 0.9)).ask("alice", "read")
     sim.at(3).cut("bob", "cache")
     sim.at(4).heal()
     return sim
@@ -377,3 +410,14 @@ def LoadIsTakenOver(sim: Simulation) -> str | None:
             return f"{name.title()}'s status is “{status}” after a write of 99"
     queries = sim.state["database"].queries - before
     return f"two readers made {queries} queries" if queries > 1 else None
+
+
+@invariant("A write completes only if the database has its update.")
+def CompletedWritesAreStored(sim: Simulation) -> str | None:
+    """Let Bob write while he cannot reach the database."""
+    sim.at(sim.now).cut("bob", "database")
+    sim.at(sim.now).ask("bob", "write", [77])
+    sim.run(sim.now + 2)
+    if sim.state["bob"].status == "wrote 77" and sim.state["database"].price != "77":
+        return "Bob's write of 77 completed, although its update was lost"
+    return None

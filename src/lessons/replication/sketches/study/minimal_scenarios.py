@@ -7,7 +7,7 @@ from copy import deepcopy
 from random import Random
 from typing import Any, Self, cast
 
-from lessons.check import invariant, with_mixin
+from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal import sketches as minimal
 from lessons.sim import Link, Nemesis, Simulation, State, Uniform
 
@@ -197,13 +197,14 @@ def unreliable(
     pool: Sequence[Any] = range(1, 100) if numeric else VISITORS
     sim = website(
         empty,
-        [rng.choices(pool, k=14) for _ in SERVERS],
+        [rng.choices(pool, k=rng.randint(1, 25)) for _ in SERVERS],
         [MergeEqualsUnion],
         aggregator=aggregator,
         seed=seed,
         network=Link(Uniform(0.01, 0.5), loss=0.1, duplicate=0.2),
     )
-    sim.inject_random_faults(Nemesis(("crash",), every=0.4, duration=0.1), 0.8)
+    nemesis = Nemesis(("crash",), every=0.4, duration=log_uniform(rng, 0.01, 0.5))
+    sim.inject_random_faults(nemesis, 0.8)
     return sim
 
 

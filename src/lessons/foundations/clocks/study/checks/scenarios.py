@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 
-from lessons.check import Delivers, Sweep
+from lessons.check import Delivers, Sweep, log_uniform
 from lessons.foundations.clocks import TimeServer
 from lessons.foundations.clocks.clock_filter import DRIFT
 from lessons.foundations.clocks.study.checks.invariants import (
@@ -236,6 +236,21 @@ def busy_audit(
     return sim
 
 
+def any_audit(seed: int | str) -> Simulation:
+    """Two to four branches pay small or large sums, and any may start the snapshot."""
+    sim = Simulation(seed, network=CONNECTION, invariants=(MoneyConserved,))
+    rng = sim.world.rng_for("transfers")
+    names = (*PEOPLE, "dave")[: rng.randint(2, 4)]
+    sim.add(names, MinimalBranch)
+    amounts = rng.choice((range(1, 21), (50, 100)))  # These can empty an account.
+    for _ in range(round(log_uniform(rng, 4, 50))):
+        payer, payee = rng.sample(names, 2)
+        sim.at(rng.uniform(0.01, 0.2)).ask(payer, "pay", [payee, rng.choice(amounts)])
+    for name in rng.choices(names, k=rng.randint(1, 3)):
+        sim.at(rng.uniform(0.02, 0.2)).ask(name, "snapshot")
+    return sim
+
+
 def lossy_chat(seed: int | str) -> Simulation:
     """The chat with minimal Lamport clocks, in which posts are slow or lost."""
     sim = chat(seed, lamport_clock)
@@ -248,12 +263,12 @@ SWEEPS |= {
     "minimal_hybrid": Sweep(
         chat, 3.0, (WindowsAgree, PostsAreShown), parameters={"clock": hybrid_clock}
     ),
-    "minimal_bank": Sweep(busy_audit, 3.0, SnapshotCompletes),
+    "minimal_bank": Sweep(any_audit, 10.0, SnapshotCompletes, asynchronous=True),
     "minimal_inputs": MINIMAL_INPUTS,
 }
 LISTING_SWEEPS = {
-    "minimal_lamport": 100,
-    "minimal_hybrid": 100,
-    "minimal_bank": 100,
+    "minimal_lamport": 70,
+    "minimal_hybrid": 70,
+    "minimal_bank": 120,
     "minimal_inputs": 300,
 }

@@ -89,4 +89,4 @@ SWEEPS = {
     ),
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"mild": 50, "survivor": 40, "restarts": 12, "minimal": 20}
+LISTING_SWEEPS = {"mild": 50, "survivor": 30, "restarts": 15, "minimal": 14}

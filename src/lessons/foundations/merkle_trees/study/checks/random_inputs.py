@@ -3,7 +3,7 @@
 from collections.abc import Iterator
 from random import Random
 
-from lessons.check import input_sweep, invariant
+from lessons.check import input_sweep, invariant, log_uniform
 from lessons.foundations.merkle_trees.study.checks.invariants import describe
 from lessons.minimal.merkle_trees import (
     audit_path,
@@ -14,8 +14,9 @@ from lessons.minimal.merkle_trees import (
 
 
 def random_list(rng: Random) -> tuple[bytes, ...]:
-    """Return one to nine distinct entries."""
-    return tuple(b"%d" % each for each in rng.sample(range(100), rng.randint(1, 9)))
+    """Return one to forty distinct entries."""
+    size = round(log_uniform(rng, 1, 40))
+    return tuple(b"%d" % each for each in rng.sample(range(100), size))
 
 
 @invariant("Different lists have different root hashes.")
@@ -24,6 +25,8 @@ def UniqueRoots(rng: Random) -> Iterator[str]:
     entries = random_list(rng)
     lists = [(), (b"",), entries, entries[::-1], entries + entries[-1:]]
     lists += [(*entries[:at], b"", *entries[at + 1 :]) for at in range(len(entries))]
+    long = b"a" * round(log_uniform(rng, 1, 5000))
+    lists += [(long + end,) for end in (b"", b"a", b"A", b" ", b"\x00")]
     for number in rng.sample(range(10_000), 30):
         pair = (b"%d" % number, b"0")
         children = b"".join(map(leaf_hash, pair))
@@ -37,8 +40,9 @@ def UniqueRoots(rng: Random) -> Iterator[str]:
 
 @invariant("The inclusion proof of every entry is accepted.")
 def ProofsVerify(rng: Random) -> Iterator[str]:
-    """Verify each entry of a list."""
+    """Verify each entry of a list, in which an entry may be repeated."""
     entries = random_list(rng)
+    entries += tuple(rng.choices((*entries, b""), k=rng.randrange(3)))
     for index, entry in enumerate(entries):
         path = audit_path(entries, index)
         if not verify_inclusion(entry, index, path, len(entries), root_hash(entries)):
@@ -52,7 +56,8 @@ def ForgedProofsRejected(rng: Random) -> Iterator[str]:
     root = root_hash(entries)
     real = rng.randrange(len(entries))
     path = audit_path(entries, real)
-    claims = [(entries[real], index) for index in range(-1, 11) if index != real]
+    indexes = range(-len(entries), 2 * len(entries) + 1)
+    claims = [(entries[real], index) for index in indexes if index != real]
     for entry, index in [(b"other", real), *claims]:
         for hashes in (path, path[1:], [root, *path], []):
             if verify_inclusion(entry, index, hashes, len(entries), root):

@@ -345,4 +345,4 @@ SWEEPS = {
     "minimal_pair": PAIR_SWEEP,
     "minimal_inputs": MINIMAL_INPUTS,
 }
-LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_pair": 40, "minimal": 80}
+LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_pair": 40, "minimal": 45}

@@ -73,6 +73,50 @@ def TimersEndInCrashes(rng: Random) -> Iterator[str]:
         )
 
 
+@invariant("A restarted node has its own synced data, and none of its attributes.")
+def OnlyDiskSurvives(rng: Random) -> Iterator[str]:
+    """Count each node's starts, both in memory and on disk."""
+    sim = minimal.Simulator(0)
+    counts: dict[str, tuple[int, int]] = {}
+
+    class Starter(Node):
+        starts = 0
+
+        def start(self) -> None:
+            self.starts += 1
+            self.disk.put("starts", self.disk.get("starts", 0) + 1)
+            self.disk.sync()
+            counts[self.name] = (self.starts, self.disk.get("starts"))
+
+    restarts = rng.choices("ab", k=rng.randint(1, 4))
+    for name in "ab":
+        sim.add(name, Starter)
+    for time, name in enumerate(restarts, 1):
+        sim.events.schedule(time, sim.crash, name)
+        sim.events.schedule(time + 0.5, sim.start, name)
+    sim.run(until=10)
+    for name, (memory, disk) in counts.items():
+        if (memory, disk) != (1, starts := 1 + restarts.count(name)):
+            yield f"start {starts} is number {memory} in memory, and {disk} on disk"
+
+
+@invariant("A run checks the invariants after every event, up to its end time.")
+def EveryEventIsChecked(rng: Random) -> Iterator[str]:
+    """Let one event break an invariant, and the next event repair it."""
+    sim = minimal.Simulator(0)
+    happened: list[int] = []
+    times = sorted(rng.choices(range(1, 6), k=8))
+    for time in times:
+        sim.events.schedule(time, happened.append, time)
+    bad, until = rng.randint(1, 8), rng.randint(1, 5) + 0.5
+    found = sim.run(until, [lambda nodes: True, lambda nodes: len(happened) != bad])
+    if bool(found) != (times[bad - 1] < until):
+        yield (
+            f"with events at {times}, a run until {until} s "
+            f"{'reports' if found else 'misses'} a violation after event number {bad}"
+        )
+
+
 @invariant("The same seed always gives the same run.")
 def Determinism(rng: Random) -> Iterator[str]:
     """Compare the traces of two runs."""
@@ -80,6 +124,8 @@ def Determinism(rng: Random) -> Iterator[str]:
     first, second = (minimal.scenario(seed) for _ in range(2))
     first.run(until=30)
     second.run(until=30)
+    if not first.trace:
+        yield f"scenario({seed}) leaves no trace to compare"
     if first.trace != second.trace:
         yield f"two runs of scenario({seed}) have different traces"
 
@@ -117,6 +163,8 @@ CHECKS = (
     EventsRunInOrder,
     DiskKeepsWrites,
     TimersEndInCrashes,
+    OnlyDiskSurvives,
+    EveryEventIsChecked,
     Determinism,
     NoFailingSeed,
     ScenarioCompletes,

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator
 
-from lessons.check import Sweep, input_sweep, invariant
+from lessons.check import Sweep, input_sweep, invariant, log_uniform
 from lessons.foundations.simulation.counter import Counter, CounterClient
 from lessons.foundations.simulation.study.checks import random_inputs
 from lessons.minimal import simulation as minimal
@@ -108,7 +108,7 @@ def AllAcknowledged(sim: Simulation) -> Iterator[str]:
 
 
 def minimal_trial(seed: int) -> Simulation:
-    """Test the minimal counter with a lossy network and a second of random faults."""
+    """Test the minimal counter with many short faults, or with one long outage."""
     sim = Simulation(
         seed,
         network=LOSSY,
@@ -116,9 +116,17 @@ def minimal_trial(seed: int) -> Simulation:
         invariants=(NoLostUpdates, AtMostOnce),
     )
     sim.add("counter", minimal.Counter)
-    additions = 3 if seed in range(40) else 20  # Look for a short failing run first.
-    sim.add(["alice", "bob"], minimal.CounterClient, additions=additions)
-    sim.inject_random_faults(NEMESIS, until=1.0)
+    rng = sim.world.rng_for("scenario")
+    longest = 3 if seed in range(40) else 40  # Look for a short failing run first.
+    clients = ("alice", "bob", "carol")[: rng.randint(1, 3)]
+    for name in clients:
+        sim.add(name, minimal.CounterClient, additions=rng.randint(1, longest))
+    if rng.random() < 0.8:
+        sim.inject_random_faults(NEMESIS, until=1.0)
+    else:
+        sim.at(rng.uniform(0.0, 0.05)).cut(*rng.sample(("counter", clients[0]), 2))
+        sim.at(log_uniform(rng, 0.1, 20.0)).heal()
+    sim.at(log_uniform(rng, 0.05, 100.0)).replay_messages(5)
     return sim
 
 
@@ -132,8 +140,8 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": Sweep(
-        minimal_trial, until=30.0, final_checks=AllAcknowledged, aimed=True
+        minimal_trial, 120.0, AllAcknowledged, aimed=True, asynchronous=True
     ),
     "minimal_inputs": input_sweep(*random_inputs.CHECKS),
 }
-LISTING_SWEEPS = {"minimal": 200, "minimal_inputs": 200}
+LISTING_SWEEPS = {"minimal": 160, "minimal_inputs": 100}

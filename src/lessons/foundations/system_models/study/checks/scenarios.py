@@ -223,6 +223,8 @@ def relay_crashes(seed: int) -> Simulation:
     """Half of the packets are lost, until both the origin and a shop have crashed."""
     sim = shops(seed, design=FifoBroadcast)
     rng = Random(seed)
+    if rng.random() < 0.3:
+        sim.add("shop4", with_mixin(FifoBroadcast, Shop))
     sim.at(0.0).set_link(loss=0.5)
     sim.at(0.01).ask("server", "set_price", ["tea", 4])
     for price in range(5, 6 + seed % 3):  # Several may wait for one that was lost.
@@ -282,7 +284,7 @@ SWEEPS = {
 }
 LISTING_SWEEPS = {
     "full_disk": 30,
-    "relays": 100,
+    "relays": 90,
     "best_effort": 20,
     "unordered": 10,
     "broadcast": 18,

@@ -180,12 +180,12 @@ SWEEPS = {
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 10,
-    "minimal_returns": 15,
-    "minimal_races": 8,
-    "minimal": 8,
-    "minimal_links": 5,
-    "minimal_stalls": 20,
-    "minimal_hot": 30,
+    "minimal_returns": 12,
+    "minimal_races": 4,
+    "minimal": 5,
+    "minimal_links": 3,
+    "minimal_stalls": 14,
+    "minimal_hot": 20,
 }
 
 

@@ -146,12 +146,19 @@ SWEEPS = {
             minimal_scenarios.BoundedStaleness,
             minimal_scenarios.WriteCompletes,
             minimal_scenarios.LoadIsTakenOver,
+            minimal_scenarios.CompletedWritesAreStored,
         ),
     ),
     "minimal_deletes": Sweep(
         minimal_scenarios.lost_deletes,
         20.0,
         minimal_scenarios.BoundedStaleness,
+        work=Changes("completed"),
+    ),
+    "minimal_keys": Sweep(
+        minimal_scenarios.several_keys,
+        4.0,
+        minimal_scenarios.OneQueryPerKey,
         work=Changes("completed"),
     ),
     "minimal_inputs": MINIMAL_INPUTS,
@@ -165,8 +172,9 @@ SWEEPS = {
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
 LISTING_SWEEPS = {
     "minimal_races": 60,
-    "readers": 40,
+    "readers": 25,
     "minimal_inputs": 200,
-    "minimal": 35,
-    "minimal_deletes": 60,
+    "minimal": 25,
+    "minimal_deletes": 50,
+    "minimal_keys": 10,
 }

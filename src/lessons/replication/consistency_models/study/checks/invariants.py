@@ -113,6 +113,15 @@ def Causal(sim: Simulation) -> str | None:
     return check_history(sim, "causal")
 
 
+@invariant("A write takes effect at most once, however often it arrives.")
+def AtMostOnce(sim: Simulation) -> str | None:
+    """Compare the length of the minimal leader's log with the number of writes."""
+    writes = sum(operation.name == "put" for operation in sim.history())
+    if (entries := len(sim.state["leader"].log)) > writes:
+        return f"the log has {entries} entries for {writes} writes"
+    return None
+
+
 def Convergence(sim: Simulation) -> str | None:
     """Every follower catches up, once writes and faults have stopped."""
     for follower in sim.state.watching("leader"):

@@ -20,6 +20,7 @@ from lessons.replication.consistency_models import (
 )
 from lessons.replication.consistency_models.study.checks.invariants import (
     AllAnswered,
+    AtMostOnce,
     Causal,
     Convergence,
     Linearizable,
@@ -237,6 +238,7 @@ def long_sessions(seed: int) -> Simulation:
             sim.at(time + 0.025).replay_messages(20)
         replica = rng.choice(("leader", *FOLLOWERS))
         sim.at(time + 0.05).ask(client, "get", [rng.choice(keys), replica])
+    sim.at(4.5).replay_messages(100)
     return sim
 
 
@@ -261,7 +263,7 @@ SWEEPS = {
     "minimal": Sweep(
         long_outages,
         10.0,
-        (Sequential, Convergence),
+        (Sequential, AtMostOnce, Convergence),
         aimed=True,
         asynchronous=True,
         work=Succeeds("put"),
@@ -270,7 +272,7 @@ SWEEPS = {
         late_duplicates, 6.0, (Sequential, AllAnswered, Convergence)
     ),
     "minimal_sessions": Sweep(
-        long_sessions, 6.0, (Sequential, Convergence), work=Succeeds("put")
+        long_sessions, 6.0, (Sequential, AtMostOnce, Convergence), work=Succeeds("put")
     ),
     "session": Sweep(
         partial(busy_shards, faults=True),
@@ -288,4 +290,4 @@ SWEEPS = {
     ),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_duplicates": 25, "minimal": 50, "minimal_sessions": 25}
+LISTING_SWEEPS = {"minimal_duplicates": 20, "minimal": 40, "minimal_sessions": 18}

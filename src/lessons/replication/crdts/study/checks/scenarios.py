@@ -436,9 +436,9 @@ SWEEPS = {
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
 LISTING_SWEEPS = {
-    "minimal": 20,
-    "minimal_set": 5,
-    "minimal_exchanges": 70,
+    "minimal": 18,
+    "minimal_set": 4,
+    "minimal_exchanges": 40,
     "minimal_offline": 3,
-    "laws": 60,
+    "laws": 50,
 }

@@ -350,7 +350,9 @@ SWEEPS = {
     "minimal": Sweep(
         any_busy_register, 10.0, Linearizable, aimed=True, asynchronous=True
     ),
-    "minimal_unequal": Sweep(unequal_quorums, 8.0, work=Succeeds("write")),
+    "minimal_unequal": Sweep(
+        unequal_quorums, 7.0, Linearizable, work=Succeeds("write")
+    ),
     "minimal_unfinished": Sweep(unfinished_writes, 5.0, QuorumSuffices),
     "store": Sweep(
         random_faults,
@@ -381,4 +383,4 @@ SWEEPS = {
     "partition": Sweep(long_partition, 3.5, STORE_INVARIANTS, work=Succeeds("put")),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_unfinished": 20, "minimal": 18, "minimal_unequal": 70}
+LISTING_SWEEPS = {"minimal_unfinished": 20, "minimal": 15, "minimal_unequal": 70}

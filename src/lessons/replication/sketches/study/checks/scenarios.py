@@ -336,11 +336,11 @@ def minimal_trial(seed: int) -> Simulation:
 
 SWEEPS = {
     "minimal": Sweep(minimal_trial, until=1.2, aimed=True, work=Changes("received")),
-    "minimal_kinds": Sweep(any_sketch, 1.2, AllReported, aimed=True),
+    "minimal_kinds": Sweep(any_sketch, 1.2, AllReported, aimed=True, asynchronous=True),
     "minimal_inputs": MINIMAL_INPUTS,
     "minimal_accuracy": MINIMAL_ACCURACY,
     "clicks": Sweep(trial, until=1.5, final_checks=AllCounted, aimed=True),
     "inputs": INPUT_SWEEP,
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_accuracy": 10, "minimal_kinds": 120}
+LISTING_SWEEPS = {"minimal_inputs": 200, "minimal_accuracy": 10, "minimal_kinds": 90}

@@ -1,13 +1,16 @@
 """The guarantees of the three searches and of the model, on random inputs."""
 
 from collections.abc import Callable, Iterator
+from dataclasses import replace
 from itertools import count
 from random import Random
 from typing import TypeVar
 
-from lessons.check import invariant, linearizable, models
+from lessons import trace
+from lessons.check import invariant, linearizable, log_uniform, models
 from lessons.minimal.verification import (
     Checker,
+    Operation,
     ServerModel,
     State,
     explore,
@@ -37,12 +40,33 @@ def limited(test: Callable[[T], bool], search: str) -> Callable[[T], bool]:
     return counted
 
 
+def plausible_history(rng: Random) -> list[trace.Operation]:
+    """Record up to ten operations on a real register, and falsify a few reads.
+
+    A long history with arbitrary results would hardly ever be linearizable.
+    """
+    history, value = [], 0
+    overlap = rng.choice((1, 3, 10))
+    for number in range(rng.randint(2, 10)):
+        called = 10 + number - rng.randint(0, overlap)
+        op = trace.Operation(f"c{number}", number, "read", (), called)
+        if rng.random() < 0.5:
+            value = rng.randrange(4)
+            op = replace(op, name="write", args=(value,))
+        if number == 0 or rng.random() < 0.85:
+            result = value if rng.random() < 0.85 else rng.randrange(4)
+            op = replace(op, returned=10 + number + rng.randint(1, overlap))
+            op = replace(op, outcome="ok", value=None if op.args else result)
+        history.append(op)
+    return history
+
+
 @invariant("The checker finds a legal order if and only if there is one.")
 def ExactVerdict(rng: Random) -> Iterator[str]:
     """Compare with ``lessons.check``, which has its own specification."""
     checker = Checker()
-    for _ in range(10):
-        recorded = random_history(rng.getrandbits(32))
+    histories = [random_history(rng.getrandbits(32)) for _ in range(7)]
+    for recorded in histories + [plausible_history(rng) for _ in range(3)]:
         history = convert(recorded)
         expected = linearizable(recorded, models.CASRegister(0)).holds
         order = checker.check(history)
@@ -53,6 +77,10 @@ def ExactVerdict(rng: Random) -> Iterator[str]:
             is_complete = all(op.pending or op in order for op in history)
             if not (is_complete and is_valid_order(tuple(order))):
                 yield f"it returns an illegal order of: {spell_out(history)}"
+    initial = rng.randrange(3)
+    read = Operation("alice", "read", (), 0, 1, initial)
+    if Checker(initial=initial).check([read]) is None:
+        yield f"it rejects a read of {initial}, which is the initial value"
 
 
 @invariant("A shrunk run still fails, and passes if any one step is removed.")
@@ -74,6 +102,23 @@ def OneMinimal(rng: Random) -> Iterator[str]:
     for index, step in enumerate(result):
         if fails(result[:index] + result[index + 1 :]):
             yield f"{story}, although step {step} can be removed"
+    yield from shrink_arbitrary_run(rng)
+
+
+def shrink_arbitrary_run(rng: Random) -> Iterator[str]:
+    """Shrink a run with repeated steps, whose shorter versions fail at random."""
+    steps = rng.choices(range(1, 5), k=round(log_uniform(rng, 1, 24)))
+    verdicts = {tuple(steps): True}
+
+    def fails(run: list[int]) -> bool:
+        return verdicts.setdefault(tuple(run), rng.random() < 0.3)
+
+    result = shrink(list(steps), limited(fails, f"the shrinking of {len(steps)} steps"))
+    if not fails(result):
+        yield f"the failing run {steps} shrinks to {result}, which passes"
+    for index in range(len(result)):
+        if fails(shorter := result[:index] + result[index + 1 :]):
+            yield f"the run {steps} shrinks to {result}, although {shorter} fails too"
 
 
 @invariant("The search returns a shortest run to a violation, if there is one.")
@@ -102,6 +147,10 @@ def ShortestCounterexample(rng: Random) -> Iterator[str]:
             f"with the successors {graph}, the search from 0 for a violation in "
             f"state {bad} returns {found} instead of {expected[0]}"
         )
+    depth = round(log_uniform(rng, 2, 200))
+    chain = explore(0, lambda at: {"next": min(at + 1, depth)}, lambda at: at < depth)
+    if chain.counterexample != ("next",) * depth:
+        yield f"it does not return the only run to a violation, which has {depth} steps"
 
 
 class _IgnoresWrites(ServerModel):

@@ -97,4 +97,4 @@ SWEEPS = {
     ),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"histories": 200, "searches": 100}
+LISTING_SWEEPS = {"histories": 300, "searches": 100}
