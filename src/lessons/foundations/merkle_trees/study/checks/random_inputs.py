@@ -6,6 +6,7 @@ from random import Random
 from lessons.check import input_sweep, invariant, log_uniform
 from lessons.foundations.merkle_trees.study.checks.invariants import describe
 from lessons.minimal.merkle_trees import (
+    BucketTree,
     audit_path,
     leaf_hash,
     root_hash,
@@ -67,4 +68,22 @@ def ForgedProofsRejected(rng: Random) -> Iterator[str]:
                 )
 
 
-MINIMAL_INPUTS = input_sweep(UniqueRoots, ProofsVerify, ForgedProofsRejected)
+@invariant("Trees over buckets have equal roots only if their contents are equal.")
+def DifferencesReachTheRoot(rng: Random) -> Iterator[str]:
+    """Build small trees in which several keys have the same version."""
+    bits = rng.randint(1, 3)
+    versions = [rng.randbytes(16).hex() for _ in range(2)]
+    found: dict[bytes, dict[str, str]] = {}
+    for _ in range(6):
+        keys = rng.sample("abcde", rng.randint(0, 3))
+        contents = {key: rng.choice(versions) for key in keys}
+        tree = BucketTree(bits)
+        for key, version in contents.items():
+            tree.put(key, version)
+        if (other := found.setdefault(tree.hashes[1], contents)) != contents:
+            yield f"trees with the versions {other} and {contents} have the same root"
+
+
+MINIMAL_INPUTS = input_sweep(
+    UniqueRoots, ProofsVerify, ForgedProofsRejected, DifferencesReachTheRoot
+)

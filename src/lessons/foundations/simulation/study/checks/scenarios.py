@@ -121,7 +121,9 @@ def minimal_trial(seed: int) -> Simulation:
     clients = ("alice", "bob", "carol")[: rng.randint(1, 3)]
     for name in clients:
         sim.add(name, minimal.CounterClient, additions=rng.randint(1, longest))
-    if rng.random() < 0.8:
+    if rng.random() < 0.3:  # Frequent enough for some crashes to interrupt a sync.
+        sim.inject_random_faults(Nemesis(("crash",), every=0.02, duration=0.002), 0.5)
+    elif rng.random() < 0.7:
         sim.inject_random_faults(NEMESIS, until=1.0)
     else:
         sim.at(rng.uniform(0.0, 0.05)).cut(*rng.sample(("counter", clients[0]), 2))

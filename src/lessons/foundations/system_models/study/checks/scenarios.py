@@ -85,9 +85,11 @@ def busy_account(seed: int, server: type[Account] = Account) -> Simulation:
 
 
 def full_disk(seed: int) -> Simulation:
-    """Like ``busy_account``, but the server's disk is also full for a while."""
+    """Like ``busy_account``, with more restarts and a disk that is full for a while."""
     sim = busy_account(seed)
     rng = Random(seed)
+    for _ in range(rng.choice((0, 20))):  # Enough for some to interrupt a sync.
+        sim.at(rng.uniform(0.0, 0.5)).restart("server")
     start = rng.uniform(0.0, 0.4)
     sim.at(start).limit_disk("server", 0)
     sim.at(start + log_uniform(rng, 0.05, 1.0)).limit_disk("server", None)

@@ -161,9 +161,12 @@ def TypicalAccuracy(rng: Random) -> Iterator[str]:
         estimate = filled(partial(minimal.HyperLogLog, 10), items[:distinct]).count()
         if abs(estimate / distinct - 1) > 0.2:  # Six standard errors.
             yield f"HyperLogLog(10) counts {distinct:,} items as {estimate:,.0f}"
-    for p in range(4, 13):  # From nearly empty registers to hundreds of items in each.
-        distinct = round(log_uniform(rng, 30, 5000))
-        estimate = filled(partial(minimal.HyperLogLog, p), items[:distinct]).count()
+    sizes = [(p, round(log_uniform(rng, 30, 5000))) for p in range(4, 13)]
+    # Add crowded registers, and sizes near the end of linear counting.
+    sizes += [(5, 5000), *((4, distinct) for distinct in range(30, 50))]
+    for p, distinct in sizes:
+        sample = rng.sample(items, distinct)
+        estimate = filled(partial(minimal.HyperLogLog, p), sample).count()
         factor = exp(0.1 + 6 / 2 ** (p / 2))
         if not distinct / factor < estimate < distinct * factor:
             yield f"HyperLogLog({p}) counts {distinct:,} items as {estimate:,.0f}"
