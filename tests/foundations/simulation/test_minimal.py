@@ -88,5 +88,7 @@ def test_same_nodes_run_in_the_full_simulator(count: int) -> None:
     for seed in range(count):
         sim = scenarios.minimal_trial(seed)
         assert sim.run(until=30.0).violation is None
-        assert sim.state["counter"].total == 2 * sim.state["alice"].begun
+        assert sim.state["counter"].total == sum(
+            each.begun for each in sim.state.watching("begun")
+        )
         assert list(scenarios.AllAcknowledged(sim)) == []

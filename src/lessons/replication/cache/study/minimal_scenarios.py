@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
@@ -27,9 +26,9 @@ from lessons.replication.cache.study.checks.invariants import (
 )
 from lessons.replication.cache.study.checks.workload import PriceOperation
 from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
-from lessons.trace import Sent
 
 KEY = "price"
+PAGE_KEYS = (KEY, "title", "stock")
 CLIENTS = ("alice", "bob", "carol")
 #: In seconds. They are short, so that entries and leases expire during a random run.
 SHORT_TTL = 0.3
@@ -306,7 +305,7 @@ class Browser(WatchedClient):
 
     async def session(self) -> None:
         """Pause briefly before each read."""
-        for key in self.rng.sample((KEY, "title", "stock"), 3):
+        for key in self.rng.sample(PAGE_KEYS, len(PAGE_KEYS)):
             await self.sleep(self.rng.uniform(0.0, 0.1))
             await self.read_key(key)
 
@@ -323,11 +322,9 @@ def several_keys(seed: int) -> Simulation:
 @invariant("A key that fits in the cache is loaded once, until it expires or changes.")
 def OneQueryPerKey(sim: Simulation) -> Iterator[str]:
     """Count the queries of a run of ``several_keys``."""
-    messages = (sent.message for sent in sim.trace.only(Sent))
-    queries = Counter(each.key for each in messages if isinstance(each, Query))
-    for key, count in queries.items():
-        if count > 1:
-            yield f"the database was asked for “{key}” {count} times"
+    for database in sim.state.watching("queries"):
+        if database.queries > len(PAGE_KEYS):
+            yield f"{len(PAGE_KEYS)} keys were loaded with {database.queries} queries"
 
 
 def racing_writes(seed: int) -> Simulation:
