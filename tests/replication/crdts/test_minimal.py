@@ -8,6 +8,7 @@ from typing import Any
 
 import pytest
 
+from lessons.chapters import declaration
 from lessons.check import sweep
 from lessons.minimal.crdts import LWWRegister, ORSet, TombstoneSet
 from lessons.replication.crdts.study.checks.naive import UnionSet
@@ -19,8 +20,8 @@ from lessons.replication.crdts.study.checks.scenarios import (
     phones,
     shopping,
 )
-from lessons.trace import Changed
-from tests.edits import defined_on_page
+from lessons.trace import Changed, Sent
+from tests.edits import defined_on_page, edited
 
 
 def states_of(crdt: type, seed: int) -> list[tuple[str, Any]]:
@@ -84,3 +85,12 @@ def test_a_restarted_replica_does_not_reuse_a_dot() -> None:
 def test_the_traffic_exercise_imports_the_names_that_its_task_uses() -> None:
     answer = defined_on_page("crdts", "bytes_per_update")
     assert {"Sent", "Changed", "Merge"} <= set(answer.__globals__)
+
+
+def test_the_observer_lets_equal_replicas_stop_answering_each_other() -> None:
+    old = "if merged != self.state:"
+    answer = "if merged != gossip.state: self.send(sender, Gossip(merged))"
+    plain = len(minimal_trial(0).run(until=3.0).only(Sent))
+    with edited("crdts", "Replica.on_gossip", old, f"{answer}\n        {old}"):
+        build = declaration("replication/crdts", "checks.scenarios", "minimal_trial")
+        assert plain < len(build(0).run(until=3.0).only(Sent)) <= 3 * plain

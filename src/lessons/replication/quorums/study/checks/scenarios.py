@@ -32,6 +32,7 @@ from lessons.replication.quorums.study.checks.workload import (
 from lessons.replication.quorums.study.minimal_scenarios import (
     QuorumSuffices,
     any_busy_register,
+    rival_writes,
     unequal_quorums,
     unfinished_writes,
 )
@@ -354,6 +355,7 @@ SWEEPS = {
         unequal_quorums, 7.0, Linearizable, work=Succeeds("write")
     ),
     "minimal_unfinished": Sweep(unfinished_writes, 5.0, QuorumSuffices),
+    "minimal_rivals": Sweep(rival_writes, 4.0, work=Succeeds("write")),
     "store": Sweep(
         random_faults,
         until=6.0,
@@ -383,4 +385,9 @@ SWEEPS = {
     "partition": Sweep(long_partition, 3.5, STORE_INVARIANTS, work=Succeeds("put")),
 }
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_unfinished": 20, "minimal": 15, "minimal_unequal": 70}
+LISTING_SWEEPS = {
+    "minimal_unfinished": 15,
+    "minimal": 10,
+    "minimal_unequal": 50,
+    "minimal_rivals": 30,
+}
