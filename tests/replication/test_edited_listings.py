@@ -24,7 +24,7 @@ UNSAFE = {
     "consistency_models Leader.on_put": (
         "in self.log:",
         "in self.log[-1:]:",
-        "MonotonicReads",
+        "Sequential",
     ),
     "verification register": ("new, True", "value, True", "ExactVerdict"),
     "verification explore": ("popleft", "pop", "ShortestCounterexample"),

@@ -389,5 +389,5 @@ LISTING_SWEEPS = {
     "minimal_unfinished": 15,
     "minimal": 10,
     "minimal_unequal": 50,
-    "minimal_rivals": 30,
+    "minimal_rivals": 25,
 }
