@@ -9,7 +9,7 @@ from random import Random
 from typing import Any
 
 from lessons.check import Changes, Sweep, input_sweep, invariant, log_uniform, variant
-from lessons.check.sweeps.liveness import eventually
+from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal import crdts as minimal
 from lessons.node import LessonsError, render
 from lessons.replication.crdts.causal_broadcast import CausalBroadcast
@@ -396,7 +396,7 @@ def Inflationary(rng: Random) -> Iterator[str]:
 
 def EventualConvergence(sim: Simulation) -> str | None:
     """After the faults end, all replicas see every update and reach the same value."""
-    sim.run(max([sim.now, *(action.at for action in sim.planned)]))
+    finish_plan(sim)
     if eventually(sim, lambda: converged(sim), within=10.0, every=0.25):
         return None
     values = [node.value for node in replicas(sim.state)]
