@@ -5,7 +5,6 @@ from typing import Any
 
 import pytest
 
-from lessons.cases.traffic_surge.designs import Autoscaling, Request
 from lessons.cases.traffic_surge.study import outage
 from lessons.cases.traffic_surge.study.model import (
     DESIGNS,
@@ -51,7 +50,7 @@ def test_each_way_to_add_capacity_has_a_weakness(seed: int) -> None:
 
 @SEEDS
 def test_the_recommendations(seed: int) -> None:
-    tuned = nearby("Autoscale", seed, target=30, startup=15)
+    tuned = nearby("On arrivals, tuned", seed)
     assert tuned.failed_share < 0.015 and tuned.cost <= 528 / 3
     assert nearby("Shed load", seed, patience=7200, minutes=80).failed == 0
 
@@ -69,27 +68,8 @@ def test_the_cost_of_a_day_is_close_to_that_of_running_all_of_it() -> None:
     assert meet("Autoscale", Surge()).cost == pytest.approx(whole, rel=0.04)
 
 
-class ByArrivals(Autoscaling):
-    """Measures the offered work per server, which can exceed 100%."""
-
-    arrived = 0
-
-    def offer(self, request: Request) -> None:
-        self.arrived += 1
-        super().offer(request)
-
-    def work(self, now: int, database_limit: int) -> list[Request]:
-        if now == 0:
-            self.rates = [2] * 30
-        self.fleet.samples.extend(rate / self.fleet.ready for rate in self.rates)
-        self.rates = [*self.rates[1:], self.arrived]
-        self.arrived = 0
-        return super().work(now, database_limit)
-
-
 @pytest.mark.extended
-def test_scaling_on_arrivals_halves_failures(monkeypatch: pytest.MonkeyPatch) -> None:
-    monkeypatch.setitem(DESIGNS, "Arrivals", lambda surge: ByArrivals(4, 50, 60))
-    cpu, arrivals = (meet(name, Surge()) for name in ("Autoscale", "Arrivals"))
+def test_scaling_on_arrivals_halves_failures() -> None:
+    cpu, arrivals = (meet(name, Surge()) for name in ("Autoscale", "On arrivals"))
     assert [round(100 * it.failed_share) for it in (cpu, arrivals)] == [20, 9]
     assert arrivals.cost == pytest.approx(cpu.cost, rel=0.03)

@@ -86,6 +86,24 @@ class Autoscaling(Shedding):
         return super().work(now, database_limit)
 
 
+class ScalingOnArrivals(Autoscaling):
+    """Measures the arriving work per server, which can exceed 100%."""
+
+    rates: tuple[int, ...] = (NORMAL_LOAD,) * 30  # Arrivals in each recent second.
+    arrived = 0
+
+    def offer(self, request: Request) -> None:
+        self.arrived += 1
+        super().offer(request)
+
+    def work(self, now: int, database_limit: int) -> list[Request]:
+        # These replace the fleet's 30 samples of CPU usage.
+        self.fleet.samples.extend(rate / self.fleet.ready for rate in self.rates)
+        self.rates = (*self.rates[1:], self.arrived)
+        self.arrived = 0
+        return super().work(now, database_limit)
+
+
 class SpareCapacity(Shedding):
     """Always runs enough servers for the expected peak."""
 

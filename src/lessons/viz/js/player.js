@@ -84,7 +84,8 @@ export class Player {
     if (pair) options.unshift(html("option", { value: "ab" }, "Compare A and B"));
     this.runs = html("select", { "aria-label": "Run", onchange: () => this.choose(this.runs.value) }, ...options);
     this.switches = this.doc.opensAt && options.length === 2 ? runs.map((run, index) => this.buildSwitch(index)) : [];
-    if (this.switches.length) return html("div", { class: "lp-runs", role: "group", "aria-label": "Run" }, ...this.switches);
+    if (this.switches.length)
+      return html("div", { class: "lp-runs", role: "group", "aria-label": "Run" }, ...this.switches);
     return options.length > 1 ? html("label", { class: "lp-runs" }, html("span", {}, "Run"), this.runs) : null;
   }
 

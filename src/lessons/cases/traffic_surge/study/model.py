@@ -56,6 +56,15 @@ DESIGNS: dict[str, Callable[[Surge], designs.Queueing]] = {
     "Autoscale": lambda it: designs.Autoscaling(it.patience, it.target, it.startup),
     "Spare capacity": lambda surge: designs.SpareCapacity(surge.patience),
 }
+#: The lab's designs, and the refinements of autoscaling that the page adds to them.
+ALL_DESIGNS = DESIGNS | {
+    "On arrivals": lambda it: designs.ScalingOnArrivals(
+        it.patience, it.target, it.startup
+    ),
+    "On arrivals, tuned": lambda it: designs.ScalingOnArrivals(
+        it.patience, target=30, startup=15
+    ),
+}
 
 
 class Outcome(NamedTuple):
@@ -106,7 +115,7 @@ def first_attempts(surge: Surge, seed: int | str) -> list[tuple[Request, ...]]:
 
 
 def meet(design: str, surge: Surge, seed: int | str = 1) -> Outcome:
-    """Run a surge on one of the `DESIGNS`. The seed decides the arrivals."""
+    """Run a surge on one of `ALL_DESIGNS`. The seed decides the arrivals."""
     outcome = _run(design, surge, seed)
     quiet = replace(surge, factor=1, ends=0, minutes=240 if outcome.is_elastic else 1)
     rest_of_day = _quiet_cost(design, quiet, seed) * (24 - surge.minutes / 60)
@@ -128,7 +137,7 @@ def _run(design: str, surge: Surge, seed: int | str) -> Outcome:
     arrived = [len(requests) for requests in attempts]
     arrival_of = [request.sent for requests in attempts for request in requests]
     sent = defaultdict(list, {now: list(attempts[now]) for now in seconds})
-    service = DESIGNS[design](surge)
+    service = ALL_DESIGNS[design](surge)
     waits: dict[int, int] = {}
     sizes = set()
     for now in seconds:

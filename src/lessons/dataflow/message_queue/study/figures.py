@@ -120,6 +120,32 @@ def fetch_rounds() -> Figure:
     )
 
 
+def isr_change() -> Figure:
+    """The leader's and the controller's ISR, as a follower leaves and rejoins."""
+    leader = "Leader b1"
+    events: list[Message | Action | str] = [
+        "b3 falls silent",
+        Action(leader, "still waits for b2, b3"),
+        Message(leader, "Controller", "version 7: remove b3"),
+        Action("Controller", "ISR: b1, b2", tone="ok"),
+        Message("Controller", leader, "version 8", tone="ok"),
+        Action(leader, "waits only for b2"),
+        "b3 catches up",
+        Action(leader, "already waits for b2, b3"),
+        Message(leader, "Controller", "version 8: add b3"),
+        Action("Controller", "ISR: b1, b2, b3", tone="ok"),
+        Message("Controller", leader, "version 9", tone="ok"),
+    ]
+    return Figure(
+        SequenceDiagram([leader, "Controller"], events),
+        alt="The leader waits for the silent b3 until the controller has stored an ISR "
+        "without it, as version 8. When b3 catches up, the leader first waits for it "
+        "again, and the controller then stores an ISR with it, as version 9.",
+        caption="The leader's ISR always includes the controller's. The version goes "
+        "from 7 to 9, but the epoch stays at 1, because b1 leads throughout.",
+    )
+
+
 def diverging_logs() -> Figure:
     """Two logs that agree only on their first record."""
     logs = {

@@ -89,6 +89,36 @@ def architecture() -> Figure:
     )
 
 
+def one_move() -> Figure:
+    """Draw the messages with which a shard moves from s1 to s2."""
+    events: list[Message | Action | str] = [
+        "Snapshot and forwarding (epoch 2)",
+        Message("s1", "s2", "snapshot"),
+        Message("Clients", "s1", "add eggs"),
+        Message("s1", "s2", "forward"),
+        Message("s2", "s1", "both stored", tone="ok"),
+        Message("s1", "Clients", "saved", tone="ok"),
+        "Cutover (epoch 3)",
+        Message("s1", "Manager", "make s2 the primary"),
+        Message("Manager", "s1", "epoch 3", lost=True),
+        Message("Clients", "s2", "a request with the new map"),
+        "Fence (step 5)",
+        Message("Clients", "s1", "read, old map"),
+        Message("s1", "s2", "forward"),
+        Message("s2", "s1", "no: epoch 3", tone="failed"),
+        Message("s1", "Clients", "go to s2"),
+    ]
+    return Figure(
+        SequenceDiagram(["Clients", "s1", "s2", "Manager"], events),
+        alt="s1 sends s2 a snapshot, and forwards a write before acknowledging it. It "
+        "asks the manager for the cutover, but the reply is lost. s2 learns of epoch 3 "
+        "from a client, and rejects the next request that s1 forwards. s1 then "
+        "redirects its client to s2.",
+        caption="One move from s1 to s2. The fence matters only until s1 hears of the "
+        "cutover. Here, the manager's reply is lost.",
+    )
+
+
 def stale_read() -> Figure:
     """Draw a read from a primary that has missed the cutover."""
     events: list[Message | Action | str] = [
