@@ -37,7 +37,7 @@ def describe(query: Query) -> str:
     return f"no node has the class {' or '.join(names)}"
 
 
-def remedy(query: Query, kinds: Iterable[type[Node]], module: str) -> str:
+def remedy(query: Query, kinds: Collection[type[Node]], module: str) -> str:
     """Say what should replace a plain node for a query to find it, or return "".
 
     Args:
@@ -51,6 +51,8 @@ def remedy(query: Query, kinds: Iterable[type[Node]], module: str) -> str:
     plain = {k for k in plain if is_listing(k.__module__) or ".node." in k.__module__}
     if not plain or not in_study or chapter not in chapters():
         return ""
+    if not any(is_listing(base.__module__) for k in kinds for base in k.__mro__):
+        return ""  # A full package's cluster comes with invariants for every workload.
     declaration(chapter, "checks.scenarios", "SWEEPS")  # This imports the classes.
     plain |= {base for k in plain for base in k.__mro__ if is_listing(base.__module__)}
     found = [k for k in _classes(package + in_study) if _base(k) in plain]

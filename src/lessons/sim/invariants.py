@@ -46,7 +46,7 @@ class InvariantCheck:
         """Raise ProtocolUsageError if it saw nothing for want of a watched class."""
         for query in unanswered(self.misses, kinds):
             module = getattr(self.predicate, "__module__", "")
-            if advice := remedy(query, kinds, module):
+            if advice := remedy(query, list(kinds), module):
                 raise ProtocolUsageError(
                     f"{self.rule.name} would check nothing, because {describe(query)}: "
                     f"{advice}"
