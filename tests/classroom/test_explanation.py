@@ -144,6 +144,13 @@ def test_a_failing_input_gets_both_results() -> None:
     assert why.books.startswith("returns `LWWRegister(value='Party'")
 
 
+@pytest.mark.extended
+def test_a_result_that_only_the_scenario_keeps_is_compared() -> None:
+    late = ("deadline=sent +", "deadline=self.monotonic +")
+    why = report_on("locks", "LockClient", *late).explanation
+    assert why and why.yours.startswith("returns `Lease(")
+
+
 def test_an_empty_entry_does_not_look_like_an_empty_list() -> None:
     found = report_on("merkle_trees", "leaf_hash", 'b"\\x00" + ', "")
     assert "[] and [''] have the same root" in found.text()

@@ -6,12 +6,11 @@ import sys
 from collections.abc import Callable, Container, Iterator
 from contextlib import suppress
 from dataclasses import dataclass
-from dis import opname
 from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE, CO_GENERATOR, getargvalues
 from types import FrameType
 from typing import Any
 
-from lessons.classroom.explanation.steps import Reaction
+from lessons.classroom.explanation.steps import Reaction, Tracer, has_returned, tracing
 from lessons.classroom.explanation.values import Copier, Record
 from lessons.node import render
 from lessons.node.disk import Store
@@ -19,7 +18,6 @@ from lessons.node.disk import Store
 MAX_COPIED = 150_000  # Values, after which a recording ends.
 MAX_RIVALS = 20  # Calls with the same input that are compared.
 WRITES = ("put", "delete", "write", "append", "truncate", "rename", "remove", "sync")
-Tracer = Callable[[FrameType, str, Any], Any]
 
 
 @dataclass(frozen=True)
@@ -48,13 +46,8 @@ class CallRecorder:
 
     def record(self, run: Callable[[], object]) -> list[Call]:
         """Return the calls that ``run`` makes."""
-        previous = sys.gettrace()
-        sys.settrace(self._enter)
-        try:
-            with suppress(Exception):  # The calls up to an error are still valid.
-                run()
-        finally:
-            sys.settrace(previous)
+        with tracing(self._enter), suppress(Exception):
+            run()  # The calls up to an error are still valid.
         return self.calls
 
     def _enter(self, frame: FrameType, event: str, _: object) -> Tracer | None:
@@ -90,8 +83,7 @@ class CallRecorder:
             code = frame.f_code
             if event != "return":
                 return follow
-            # Python also reports a yield, or an exception, as a return.
-            if not opname[code.co_code[frame.f_lasti]].startswith("RETURN"):
+            if not has_returned(frame):
                 yielded.append(copy(value))
                 return follow
             result = yielded if code.co_flags & CO_GENERATOR else copy(value)

@@ -17,7 +17,7 @@ from lessons.classroom.differences import line_diff
 from lessons.classroom.editing import edited_sections, original_code, versions
 from lessons.classroom.explanation.calls import Call, CallRecorder, differing_calls
 from lessons.classroom.explanation.replay import Replay, functions_of
-from lessons.classroom.explanation.steps import Step, differences
+from lessons.classroom.explanation.steps import Reaction, Step, differences
 from lessons.classroom.explanation.values import Copier
 from lessons.classroom.explanation.wording import (
     contrast,
@@ -63,10 +63,13 @@ def explain_run(replay: Replay, style: Style) -> Explanation | None:
     """Describe the step that decided a failing run, or else its first difference."""
     yours, saved, books = replay.steps()
     first = _first(differences(yours, books), style)
-    found = _first(differences(yours, saved), style) or first
-    if found is None:
-        held = ([replace(s, reaction=s.held) for s in run] for run in (yours, saved))
-        found = _first(differences(*held), style)
+    found = _first(differences(yours, saved), style)
+    if found is None or only_timers_differ(found.yours.reaction, found.books.reaction):
+        # A result may go only to the scenario's own code, whose fields are left out.
+        ends = (
+            [replace(s, reaction=s.returned) for s in run] for run in (yours, saved)
+        )
+        found = _first(differences(*ends), style) or found or first
     if found is None:
         return None
     step, _, words = found
@@ -155,7 +158,10 @@ def explain_input(
         with original_code(chapter):
             books = other.record(lambda: _run(original))
         for call, rival in islice(differing_calls(yours, books), MAX_CANDIDATES):
-            if words := contrast(call.reaction, rival.reaction, Style()):
+            both = [call.reaction, rival.reaction]
+            if call.reaction.results != rival.reaction.results:  # That says enough.
+                both = [Reaction({}, {}, results=each.results) for each in both]
+            if words := contrast(both[0], both[1], Style()):
                 return Explanation(_called(call), *words)
     return None
 

@@ -27,8 +27,8 @@ from lessons.check.sweeps.verdict import (
     judge,
     only_for_safety,
 )
-from lessons.classroom.editing import original_code
-from lessons.classroom.explanation.steps import Recorder, Step
+from lessons.classroom.editing import edited_sections, original_code
+from lessons.classroom.explanation.steps import Recorder, Step, tracing
 from lessons.classroom.explanation.values import translated
 from lessons.sim import Simulation
 from lessons.sim.machine import Machine
@@ -98,9 +98,12 @@ class Replay:
 
     def steps(self) -> tuple[list[Step], list[Step], list[Step]]:
         """Return the steps of the reader's run, a late switch's and the book's."""
-        yours, saved, books = (Recorder() for _ in range(3))
-        self.switched(inf, yours)
-        expected = self.on_book(books).trace.lines()
+        edited = edited_sections(self.chapter)
+        yours, saved, books = (Recorder(edited) for _ in range(3))
+        with tracing(yours.follow):
+            self.switched(inf, yours)
+        with tracing(books.follow):
+            expected = self.on_book(books).trace.lines()
         # Replacing functions does not undo a changed constant or class.
         early = self.switched(0)
         can_switch = early.finding is None and early.trace.lines() == expected
@@ -112,7 +115,8 @@ class Replay:
             lo=1,
             key=lambda steps: self.switched(steps).finding is not None,
         )
-        self.switched(too_late - 1, saved)
+        with tracing(saved.follow):
+            self.switched(too_late - 1, saved)
         return yours.steps, saved.steps, books.steps
 
     def _run(self, case: Case, hook: Hook | None) -> CaseResult:

@@ -5,9 +5,13 @@ A trace is not enough for this, because it omits the disk and the unwatched fiel
 
 from __future__ import annotations
 
+import sys
 from collections import defaultdict, deque
-from collections.abc import Iterable
+from collections.abc import Callable, Container, Iterable, Iterator
+from contextlib import contextmanager
 from dataclasses import dataclass, field
+from dis import opname
+from types import FrameType
 from typing import Any
 
 from lessons.classroom.explanation.values import Copier
@@ -29,6 +33,23 @@ from lessons.trace.events import (
 UNSYNCED = "leaves a write to its disk unsynced"
 SYNCED = "syncs its disk"
 EARLY = "sends before the sync has finished"
+Tracer = Callable[[FrameType, str, Any], Any]
+
+
+@contextmanager
+def tracing(tracer: Tracer) -> Iterator[None]:
+    """Install a function with ``sys.settrace``, and afterwards the previous one."""
+    previous = sys.gettrace()
+    sys.settrace(tracer)
+    try:
+        yield
+    finally:
+        sys.settrace(previous)
+
+
+def has_returned(frame: FrameType) -> bool:
+    """Tell a return from a yield or an exception, which a tracer also sees as one."""
+    return opname[frame.f_code.co_code[frame.f_lasti]].startswith("RETURN")
 
 
 @dataclass(frozen=True)
@@ -71,15 +92,16 @@ class Step:
     cause: TraceEvent
     input: object
     reaction: Reaction
-    held: Reaction  # Data that the listing has returned to the scenario's own code.
+    returned: Reaction  # Only the results of the edited functions that ended in it.
 
 
 class Recorder:
     """Collects the ``steps`` of a run, if it is called after each of them."""
 
-    def __init__(self) -> None:
-        self.copier = Copier()
-        self.copy = self.copier.copy
+    def __init__(self, functions: Container[str]) -> None:
+        self.functions = functions
+        self.returned: list[Any] = []
+        self.copy = Copier().copy
         self.steps: list[Step] = []
         self.decoder = Decoder()
         self.variables: dict[str, dict[str, Any]] = {}
@@ -108,8 +130,18 @@ class Recorder:
         match self.decoder.events[cause.index - 1]:
             case Faulted(name="ask", args={"client": machine.name}) as request:
                 cause = request
-        held = Reaction({}, self.copier.held(machine.process.node))
-        self.steps.append(Step(machine.name, cause, given, reaction, held))
+        returned = Reaction({}, {}, results=self.returned)
+        self.returned = []
+        self.steps.append(Step(machine.name, cause, given, reaction, returned))
+
+    def follow(self, frame: FrameType, event: str, value: Any) -> Tracer | None:
+        """Note the results of the edited functions. Pass this to ``tracing``."""
+        if frame.f_code.co_qualname not in self.functions:
+            return None
+        frame.f_trace_lines = False
+        if event == "return" and has_returned(frame):
+            self.returned.append(self.copy(value))
+        return self.follow
 
     def _add_events(self, reaction: Reaction, events: Iterable[TraceEvent]) -> None:
         for event in events:

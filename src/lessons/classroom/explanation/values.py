@@ -79,10 +79,6 @@ class Copier:
                 return [self.copy(item, within) for item in value]
         return self._object(value, within)
 
-    def held(self, node: Node) -> dict[str, Any]:
-        """Copy the listing's objects in all of a node's fields, even an observer's."""
-        return {k: self.copy(v) for k, v in vars(node).items() if _is_listed_data(v)}
-
     def _object(self, value: Any, within: tuple[int, ...]) -> Any:
         found = _attributes(value)
         listed = _listed_class(value)
@@ -107,10 +103,6 @@ class Copier:
         order = found if is_data else sorted(found)
         items = tuple((name, self.copy(found[name], within)) for name in order)
         return Record(listed or type(value).__name__, items)
-
-
-def _is_listed_data(value: object) -> bool:
-    return bool(_listed_class(value)) and is_dataclass(value)
 
 
 def _listed_class(value: object) -> str:
