@@ -147,7 +147,7 @@ def test_a_failing_input_gets_both_results() -> None:
 @pytest.mark.extended
 def test_a_result_that_only_the_scenario_keeps_is_compared() -> None:
     late = ("deadline=sent +", "deadline=self.monotonic +")
-    why = report_on("locks", "LockClient", *late).explanation
+    why = report_on("locks", "LeaseClient", *late).explanation
     assert why and why.yours.startswith("returns `Lease(")
 
 
