@@ -8,6 +8,7 @@ from functools import cache
 from typing import cast
 
 from lessons.check import invariant
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.system_models import Account, Packet, Update
 from lessons.sim import Simulation, State
 from lessons.sim.event_loop import ACTION, MESSAGE, SENDER
@@ -152,6 +153,8 @@ def BroadcastValidity(sim: Simulation) -> Iterator[str]:
 
 def SurvivorsAgree(sim: Simulation) -> str | None:
     """All surviving nodes deliver the same updates."""
+    # The model sets no deadline, so allow for a link that backs off.
+    eventually(sim, lambda: not disagreement(sim.state), within=15.0, every=0.5)
     return disagreement(sim.state)
 
 

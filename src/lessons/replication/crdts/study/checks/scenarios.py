@@ -417,7 +417,7 @@ SWEEPS = {
         parameters={"crdt": minimal.ORSet},
         aimed=True,
     ),
-    "minimal_exchanges": Sweep(random_exchanges, 1.0, work=Changes("seen")),
+    "minimal_exchanges": Sweep(random_exchanges, 1.0, work=Changes("last_merge")),
     "minimal_offline": Sweep(long_offline, 2.5, EventualConvergence),
     "deltas": Sweep(trial, until=6.0, final_checks=EventualConvergence, aimed=True),
     "states": Sweep(
