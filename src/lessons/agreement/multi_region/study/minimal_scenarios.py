@@ -21,11 +21,16 @@ from lessons.minimal.multi_region import (
     HistoryLost,
     LeaseServer,
     Log,
+    Refused,
     Region,
+    RequestLease,
+    Result,
     Session,
+    Write,
 )
-from lessons.node import TimedOut
+from lessons.node import Client, TimedOut
 from lessons.sim import DiskModel, Link, Nemesis, Simulation, State, Uniform, script
+from lessons.sim.world import World
 from lessons.trace import Changed
 
 REGIONS = ("east", "west", "europe")
@@ -61,6 +66,23 @@ class WatchedLeases(LeaseServer):
     def remaining(self) -> int:
         """The seconds until the lease expires, rounded up."""
         return ceil(max(0.0, round(self.expires - self.monotonic, 6)))
+
+
+class ExpiringLeases(LeaseServer):
+    """Shows the exact moment at which the lease becomes free."""
+
+    watched = ("is_free",)
+
+    @property
+    def is_free(self) -> bool:
+        """Whether another region could obtain the lease now."""
+        return self.monotonic > self.expires
+
+    def on_request_lease(self, sender: str, request: RequestLease) -> None:
+        before = self.expires
+        super().on_request_lease(sender, request)
+        if self.expires != before:
+            self.after(self.lease + 0.0001, lambda: None)
 
 
 class WatchedSession(Session):
@@ -225,7 +247,7 @@ def random_cluster(
     sim = Simulation(seed, network=network, disk=disk, invariants=promised(waits_for))
     watched = with_mixin(design, WatchedRegion)
     sim.add(regions, watched, regions=regions, sync_replicas=waits_for, lease=lease)
-    sim.add("leases", LeaseServer, lease=lease)
+    sim.add("leases", ExpiringLeases, lease=lease)
     sim.add(["alice", "bob"], BusySession, regions=regions, until=FAULTS_END)
     for name in regions:
         sim.at(0).drift_clock(name, rng.choice((0.901, 0.901, 1.09)))
@@ -263,12 +285,31 @@ def split_repeatedly(sim: Simulation, servers: tuple[str, ...], lease: float) ->
         time = end + log_uniform(rng, 0.001, 1.0)
 
 
+@invariant("A primary stops before the lease server regards its lease as expired.")
+class HolderStopsFirst:
+    """``OnePrimary`` rests on this, but fails only if a successor is quick enough."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+
+    def __call__(self, state: State) -> str | None:
+        claimed = {it.name for it in state.watching("is_primary") if it.is_primary}
+        if any(server.is_free for server in state.watching("is_free")) and claimed:
+            # A watched field dates from its node's last event, so ask the node itself.
+            for region in self.world.running(Region):
+                if region.name in claimed and region.is_primary:
+                    return f"the lease is free, but {region.name} is still primary"
+        return None
+
+
 def failovers(seed: int, design: type[Region] = Region) -> Simulation:
     """Split a few regions, often asynchronous ones, for about as long as a lease."""
     rng = Random(seed)
     lease = rng.choice((1.5, 1.5, 3.0, 8.0))
     size = rng.randint(3, 4)
-    sim, servers = random_cluster(seed, design, size, rng.choice((0, 0, 1)), lease)
+    waits_for = rng.choice((0, 0, 1))
+    sim, servers = random_cluster(seed, design, size, waits_for, lease)
+    sim.set_invariants([*promised(waits_for), HolderStopsFirst])
     split_repeatedly(sim, servers, lease)
     return sim
 
@@ -289,6 +330,22 @@ def SessionsAreKept(sim: Simulation) -> Iterator[str]:
 SESSION_CHECKS = (ReadYourWrites, MonotonicReads, SessionsAreKept)
 
 
+class Importer(Client):
+    """Writes in bursts without waiting, so that the lengths of logs differ widely."""
+
+    def ask_import(self, count: int) -> None:
+        """Send some writes to every region. Only a primary accepts them."""
+        regions = [name for name in self.peers if name != "leases"]
+        for number in range(count):
+            self.broadcast(Write("import", f"c{number + 1}", START), regions)
+
+    def on_result(self, sender: str, result: Result) -> None:
+        """Ignore an acknowledgement."""
+
+    def on_refused(self, sender: str, refusal: Refused) -> None:
+        """Ignore a refusal."""
+
+
 def wrong_clocks(seed: int, design: type[Region] = Region) -> Simulation:
     """Let leases expire far too early, so that only fencing protects the writes."""
     rng = Random(seed)
@@ -298,4 +355,8 @@ def wrong_clocks(seed: int, design: type[Region] = Region) -> Simulation:
     rate = log_uniform(rng, 3.0, 20.0)
     sim.at(0).drift_clock("leases", rate)
     split_repeatedly(sim, servers, 4.0 / rate)
+    sim.add("carol", Importer)
+    for split in sim.planned:
+        if split.name == "bridge" and rng.random() < 0.3:
+            sim.at(split.at).ask("carol", "import", [rng.randint(4, 12)])
     return sim

@@ -272,4 +272,4 @@ SWEEPS = {
         work=Succeeds("write"),
     ),
 }
-LISTING_SWEEPS = {"minimal": 15, "failovers": 40, "wrong_clocks": 25}
+LISTING_SWEEPS = {"minimal": 14, "failovers": 28, "wrong_clocks": 28}
