@@ -1,18 +1,22 @@
 # Omissions from a listing that break none of its chapter's guarantees, with the reason.
 
 agreement/blockchain:
+  "Miner.on_block drops `return`": The tree checks the proof of work again, and adding a known block changes nothing.
 
 agreement/byzantine:
 
 agreement/configuration:
 
 agreement/coordination:
+  "Session.wait is empty": The recipes then read again and again, which only costs messages.
+  "Tree.apply drops `return 'OK'`": A client takes its session ID from the zxid, and ignores this result.
 
 agreement/isolation:
 
 agreement/locks:
 
 agreement/multi_region:
+  "Region.failover_quorum drops `return len(self.regions) // 2 + 1`": A failover then needs every region, and progress is promised only when all are up.
 
 agreement/paxos:
 
@@ -43,8 +47,11 @@ foundations/simulation:
 foundations/system_models:
 
 operations/autoscaling:
+  "recommend drops `return metrics.count` (2)": The tolerance hides noise, and the metrics of our model have none.
 
 operations/delayed_tasks:
+  "QueueServer.on_fail is empty": The lease expires instead, as if the report had been lost.
+  "QueueServer.on_fail drops `return` (2)": The scan declares the task dead when its delay ends.
 
 operations/deployment:
 
@@ -55,6 +62,7 @@ operations/gateway:
 operations/monitoring:
 
 operations/scheduler:
+  "Worker.on_assignments drops `return`": An old list wastes work, but fits on the worker, as the page says.
 
 operations/service_registry:
 
@@ -65,6 +73,9 @@ operations/workflow:
 partitioning/hash_ring:
 
 partitioning/peer_to_peer:
+  "RoutingTable.add drops `return bucket[0]`": Buckets without a limit cost memory, but lookups stay exact.
+  "Peer.replace_if_dead is empty": A dead contact is removed when a lookup asks it.
+  "Peer.on_ping is empty": The evicted contact has then failed to answer, and a live one takes its place.
 
 partitioning/sharding:
 
@@ -91,8 +102,11 @@ storage/file_system:
 storage/graph_database:
 
 storage/object_store:
+  "StoreClient.call_each drops `return`": The inner function ends there anyway.
+  "RepairService.repair drops `return`": It downloads an intact object, and writes nothing.
 
 storage/search:
+  "IndexWriter.finish_merge is empty": Without merges, searches are slower but give the same results.
 
 storage/spatial_database:
 
@@ -101,5 +115,6 @@ storage/sql_engine:
 storage/storage_engine:
 
 storage/time_series:
+  "encode_dod drops `return '0'`": Zero then takes 16 bits, and no compression ratio is promised.
 
 storage/vector_database:

@@ -98,6 +98,11 @@ class User(Client):
         await self.sleep(self.begin_at)
         self.every(self.request_interval, self.visit)
 
+    async def ask_early(self) -> None:
+        """Send a request that may fail, because the fleet is not up yet."""
+        with suppress(TimedOut):
+            await self.call("gateway", Request(), timeout=1.0)
+
     async def visit(self) -> None:
         """Send one request."""
         try:
@@ -151,6 +156,7 @@ def with_controller_faults(seed: int) -> Simulation:
     sim.add("alice", Operator, desired=Desired("v1", replicas, surge, unavailable))
     up = BOOT + 6 * delay
     sim.add("bob", User, request_interval=log_uniform(rng, 0.03, 0.3), begin=up)
+    sim.at(0.01).ask("bob", "early")
     versions = rng.choices(("v1", "v2", "broken"), k=rng.randint(0, 3))
     time = up
     for version in (*versions, rng.choice(("v1", "v2", "v3"))):

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
+from collections.abc import Iterator, Mapping
 from contextlib import suppress
 from itertools import pairwise
 from typing import TYPE_CHECKING, Any
@@ -240,8 +240,13 @@ def populate(
     mail: bool = False,
     tail: type[minimal.TailCollector] = minimal.TailCollector,
     tracer: type[minimal.Tracer] = minimal.Tracer,
+    rates: Mapping[str, int] | None = None,
 ) -> None:
-    """Add the services and the collector for one of ``STRATEGIES``."""
+    """Add the services and the collector for one of ``STRATEGIES``.
+
+    ``rates`` gives some services a percentage of their own.
+    """
+    rates = rates or {}
     callees: dict[str, str | None] = dict(zip(CHAIN, (*CHAIN[1:], None), strict=True))
     if mail:
         callees[MAIL] = None
@@ -252,7 +257,7 @@ def populate(
             tracer=IndependentTracer if sampling == "independent" else tracer,
             mail=mail,
             callee=callee,
-            percent=100 if sampling == "tail" else percent,
+            percent=100 if sampling == "tail" else rates.get(name, percent),
             capacity=capacity,
         )
     if sampling == "tail":
@@ -301,6 +306,7 @@ def random_shop(seed: int, link: Link, sampling: str, failures: float) -> Simula
         wait=log_uniform(rng, 0.1, 3.0),
         capacity=rng.choice((1, 2, 100, 100)),
         mail=rng.random() < 0.3,
+        rates={rng.choice(CHAIN[1:]): rng.choice((0, 50, 100))},
     )
     count = rng.randint(2, 8)
     failing = tuple(n for n in range(1, count + 1) if rng.random() < failures)
@@ -354,16 +360,22 @@ def SpansDescribeCalls(sim: Simulation) -> Iterator[str]:
 
 
 def ExportFinishes(sim: Simulation) -> str | None:
-    """Once faults stop, every buffer empties and every trace is decided."""
+    """Once faults stop, every buffer empties, and its spans are stored or sampled."""
 
     def waiting() -> list[str]:
         services = live_nodes(sim.world, WatchedService)
         names = [service.name for service in services if service.exporter.buffer]
         return [*names, "collector"] if sim.state["collector"].waiting else names
 
-    if eventually(sim, lambda: not waiting(), within=60.0, every=1.0):
-        return None
-    return f"spans are still waiting in {', '.join(waiting())}"
+    if not eventually(sim, lambda: not waiting(), within=60.0, every=1.0):
+        return f"spans are still waiting in {', '.join(waiting())}"
+    exported = sum(service.sent for service in sim.state.watching("sent"))
+    stored = len(sim.state["collector"].bars)
+    if stored < exported and not issubclass(
+        sim.kinds["collector"], minimal.TailCollector
+    ):
+        return f"{exported} spans were acknowledged, but only {stored} are stored"
+    return None
 
 
 FINAL_CHECKS = (

@@ -75,7 +75,8 @@ class Merchant(Client):
 def many_orders(seed: int) -> Simulation:
     """Draw the workers, the workflows and their steps, and faults of any length."""
     rng = Random(seed)
-    network = Link(LogNormal(0.01, 0.8), loss=0.05, duplicate=0.05)
+    noise = rng.choice((0.0, 0.05))  # A lost task would relieve a starved workflow.
+    network = Link(LogNormal(0.01, 0.8), loss=noise, duplicate=noise)
     checks = (HistoryIsAppendOnly, OneResultPerCommand, FinalStateIsPermanent)
     sim = Simulation(seed, network=network, invariants=checks)
     sim.add("service", Service)

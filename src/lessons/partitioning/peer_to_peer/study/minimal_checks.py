@@ -59,6 +59,11 @@ def ValueAvailable(sim: Simulation) -> Iterator[str]:
         for name in (reader, rng.choice(right)):
             if (found := perform(sim, name, methodcaller("get", key))) != value:
                 yield f"{name} finds {found!r} under {key}, instead of {value!r}"
+    last, *others = rng.sample(holders, len(holders))
+    for name in others:
+        cast(Peer, sim.node(name)).values.clear()
+    if perform(sim, last, methodcaller("get", key)) != value:
+        yield f"{last} has the last replica of {key}, but does not find it"
 
 
 def growing(seed: int) -> Simulation:
