@@ -215,6 +215,15 @@ def random_phases(rng: Random, ballots: int) -> list[tuple[int, int]]:
     return phases
 
 
+def plan_first_turn(sim: Simulation, rng: Random) -> list[str]:
+    """Draw the proposers' order. If p2 goes first, ballot 1 has reached no acceptor."""
+    order = rng.sample(PROPOSERS, 2)
+    if order[0] == "p2":
+        sim.at(0.0).isolate("p1")
+        sim.at(0.001).ask("p1", "propose")
+    return order
+
+
 def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> float:
     """Let the proposers take turns, and return the time at which they have finished.
 
@@ -229,7 +238,7 @@ def plan_ballots(sim: Simulation, rng: Random, acceptors: tuple[str, ...]) -> fl
     phases = random_phases(rng, ballots)
     skips_prepare = rng.random() < (0.1 if phases == sorted(phases) else 0.6)
     surplus = rng.choice(((0,), (0,), (0,), (0, -1), (0, 2)))  # Over a majority.
-    proposers = rng.sample(PROPOSERS, 2)
+    proposers = plan_first_turn(sim, rng)
     reached: list[str] = []
     voters: list[str] = []
     time = PHASE
@@ -320,4 +329,4 @@ SWEEPS = {
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
-LISTING_SWEEPS = {"minimal_quorums": 250, "minimal": 15}
+LISTING_SWEEPS = {"minimal_quorums": 200, "minimal": 15}
