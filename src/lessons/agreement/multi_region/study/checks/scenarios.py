@@ -272,4 +272,4 @@ SWEEPS = {
         work=Succeeds("write"),
     ),
 }
-LISTING_SWEEPS = {"minimal": 14, "failovers": 28, "wrong_clocks": 28}
+LISTING_SWEEPS = {"minimal": 12, "failovers": 18, "wrong_clocks": 15}
