@@ -137,9 +137,13 @@ class Target(Miner):
     """A miner to whose tree Eve offers blocks directly."""
 
     def ask_receive(self) -> None:
-        """Handle a block that may be invalid."""
+        """Have a block arrive that may be invalid."""
+        self.send(self.name, random_block(self.rng, self.tree))
+
+    def on_block(self, sender: str, block: Block) -> None:
+        """Leave all validation to the tree."""
         with suppress(ValueError):
-            self.tree.add(random_block(self.rng, self.tree))
+            self.tree.add(block)
 
 
 def in_every_tree(

@@ -135,6 +135,7 @@ MINIMAL_SWEEP = Sweep(
     3.7,
     (AllTasksFinish, OneResultPerTask),
     aimed=True,
+    work=Changes("accepted"),
     asynchronous=True,
 )
 SHARE_SWEEP = Sweep(
