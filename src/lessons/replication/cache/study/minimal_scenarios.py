@@ -392,6 +392,13 @@ def WriteCompletes(sim: Simulation) -> str | None:
     return None if status == "wrote 99" else f"Bob's status is “{status}”"
 
 
+def ReadsReturn(sim: Simulation) -> Iterator[str]:
+    """A read returns, even if the cache does not keep the value that it has loaded."""
+    for client in sim.state.watching("status"):
+        if client.status == "reading":
+            yield f"{client.name.title()} is still reading"
+
+
 def LoadIsTakenOver(sim: Simulation) -> str | None:
     """When a lease holder crashes, one query gives the other readers the new price."""
     start = sim.now  # ``WriteCompletes`` has just written 99.

@@ -151,8 +151,8 @@ SWEEPS = {
     ),
     "minimal_deletes": Sweep(
         minimal_scenarios.lost_deletes,
-        20.0,
-        minimal_scenarios.BoundedStaleness,
+        25.0,
+        (minimal_scenarios.BoundedStaleness, minimal_scenarios.ReadsReturn),
         work=Changes("completed"),
     ),
     "minimal_keys": Sweep(
