@@ -2,18 +2,22 @@
 
 from __future__ import annotations
 
+import sys
 from collections.abc import Callable
 from types import FunctionType
 from typing import Any
 
 import pytest
 
+from lessons.agreement.paxos.study.checks.workload import WatchedAcceptor
 from lessons.chapters import chapters, declaration, is_listing
 from lessons.check.sweeps.case import Case
+from lessons.minimal.paxos import Accept, Vote
 from lessons.minimal.quorums import Replica, Store, Versioned
 from lessons.node import Client, Node
 from lessons.replication.quorums.study.minimal_scenarios import WatchedReplica
-from lessons.sim import Simulation
+from lessons.sim import DiskModel, Simulation
+from lessons.sim.disk import SimDisk
 from lessons.sim.observers import SET_UP
 from lessons.trace import Sent, Trace
 from tests.effort import LONG
@@ -34,7 +38,9 @@ def wrapped(kind: type) -> dict[str, Any]:
     return {name: each for name, each in found.items() if type(each) is FunctionType}
 
 
-def runs(chapter: str, change: Callable[[type], type], checked: bool) -> list[Trace]:
+def runs(
+    chapter: str, change: Callable[[type], type], checked: bool
+) -> list[Simulation]:
     """Run one seed of each listing sweep, with every class of node changed."""
     sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")
     add = Simulation.add
@@ -44,16 +50,18 @@ def runs(chapter: str, change: Callable[[type], type], checked: bool) -> list[Tr
             sim.set_invariants([])
         add(sim, names, change(kind) if wrapped(kind) else kind, **options)
 
-    traces = []
+    finished = []
     with pytest.MonkeyPatch.context() as patch:
         patch.setattr(Simulation, "add", add_changed)
         for name in declaration(chapter, "checks.scenarios", "LISTING_SWEEPS") or ():
             sim = Case(sweeps[name], 0).build()
             if not checked:
                 sim.set_invariants([])
-            if any(map(wrapped, (b for k in sim.kinds.values() for b in k.__mro__))):
-                traces.append(sim.run(sweeps[name].until))
-    return traces
+            bases = [base for kind in sim.kinds.values() for base in kind.__mro__]
+            if any(base.__name__.startswith("Watched") for base in bases):
+                sim.run(sweeps[name].until)
+                finished.append(sim)
+    return finished
 
 
 def same(kind: type) -> type:
@@ -67,13 +75,18 @@ def test_a_subclass_that_replaces_the_handlers_is_still_observed(chapter: str) -
 
     usual, own = runs(chapter, same, True), runs(chapter, readers, True)
     for one, other in zip(usual, own, strict=True):
-        assert one.transcript().splitlines() == other.transcript().splitlines()
+        assert (
+            one.trace.transcript().splitlines() == other.trace.transcript().splitlines()
+        )
 
 
 @each_chapter
-def test_the_servers_send_the_same_messages_without_their_wrappers(
+def test_the_servers_send_and_store_the_same_without_their_wrappers(
     chapter: str,
 ) -> None:
+    if chapter == "replication/crdts":
+        pytest.skip("its observer's record travels inside the replicated state")
+
     def bare(kind: type) -> type:
         if issubclass(kind, Client):  # A watched client is also the workload.
             return kind
@@ -83,9 +96,55 @@ def test_the_servers_send_the_same_messages_without_their_wrappers(
     def messages(trace: Trace) -> list[object]:
         return [(each.time, each.node, each.message) for each in trace.only(Sent)]
 
+    def disks(sim: Simulation) -> dict[str, object]:
+        return {name: each.disk.contents() for name, each in sim.world.machines.items()}
+
     usual, unwrapped = runs(chapter, same, False), runs(chapter, bare, False)
     for one, other in zip(usual, unwrapped, strict=True):
-        assert messages(one) == messages(other)
+        assert messages(one.trace) == messages(other.trace)
+        assert disks(one) == disks(other)
+
+
+@each_chapter
+def test_no_observer_writes_to_a_disk(
+    chapter: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    """This includes ``start`` and the clients, which the test above cannot unwrap."""
+    change = SimDisk.change
+    writers = set()
+
+    def traced(disk: SimDisk, *args: Any) -> None:
+        writers.add(sys._getframe(2).f_code.co_qualname)  # The caller of put or write.
+        change(disk, *args)
+
+    monkeypatch.setattr(SimDisk, "change", traced)
+    runs(chapter, same, False)
+    commands = {name for name in writers if ".ask_" in name}  # These inject faults.
+    assert not {name for name in writers - commands if name.startswith("Watched")}
+
+
+@pytest.mark.parametrize(
+    ("syncs", "fate", "is_recorded"),
+    [(False, "lost", True), (True, "lost", False), (True, "kept", True)],
+)
+def test_a_vote_stays_on_record_if_it_was_announced_or_stored(
+    syncs: bool, fate: str, is_recorded: bool
+) -> None:
+    class Mine(WatchedAcceptor):
+        def save(self, promised: int, vote: Vote | None) -> None:
+            self.disk.put("votes", "the reader's own key")
+            self.disk.put("state", (promised, vote))
+            if syncs:
+                self.disk.sync()
+
+    sim = Simulation(0, disk=DiskModel(sync=10.0, keep=float(fate == "kept")))
+    sim.add("a1", Mine, learners=["alice"])
+    sim.add("alice", Client)
+    sim.run(0)
+    sim.node("alice").send("a1", Accept(1, "tea"))
+    sim.at(5.0).restart("a1")
+    sim.run()
+    assert sim.state["a1"].votes == ((Vote(1, "tea"),) if is_recorded else ())
 
 
 def test_each_way_of_calling_the_parent_runs_every_version_once() -> None:

@@ -18,7 +18,7 @@ from collections.abc import Callable, Iterator
 from random import Random
 
 from lessons.agreement.paxos.study.checks.invariants import chosen_votes
-from lessons.agreement.paxos.study.checks.workload import VoteRecorder
+from lessons.agreement.paxos.study.checks.workload import WatchedVoter
 from lessons.classroom import expect_equal
 from lessons.minimal.paxos import Proposer, Vote, select_value
 from lessons.sim import Constant, Link, Simulation
@@ -81,7 +81,7 @@ BUGS = {
 }
 
 
-class PreparedAcceptor(VoteRecorder):
+class PreparedAcceptor(WatchedVoter):
     def ask_vote(self, ballot: int, value: str) -> None:
         self.save(ballot, Vote(ballot, value))
 

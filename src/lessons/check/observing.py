@@ -4,11 +4,28 @@ from __future__ import annotations
 
 from collections.abc import Sequence
 from math import inf
-from typing import Any
+from typing import Any, TypeVar
 
-from lessons.node import Node
+from lessons.node import Node, deep_copy
 from lessons.sim.event_loop import MESSAGE, SENDER
 from lessons.trace import Operation
+
+T = TypeVar("T")
+
+
+def last_observed(node: Node, field: str, default: T) -> T:
+    """Return a watched field as the simulator last saw it, even before a crash.
+
+    An observer calls this in ``start`` to continue its record. On the node's disk, the
+    record could be lost through the very bug that it should reveal. A step that crashed
+    while waiting for a sync was never observed. On the first start, and outside the
+    simulator, the result is ``default``.
+    """
+    machine = getattr(node._host, "machine", None)
+    value: T = (
+        deep_copy(machine.state._fields.get(field, default)) if machine else default
+    )
+    return value
 
 
 def request_in_hand(node: Node) -> tuple[str, Any]:

@@ -64,8 +64,10 @@ def remedy(query: Query, kinds: Collection[type[Node]], module: str) -> str:
     return f"use {best.__name__} from {best.__module__}, or a subclass of it"
 
 
-def _rank(kind: type) -> tuple[bool, int, str]:
-    return not kind.__name__.startswith("Watched"), len(kind.__mro__), kind.__name__
+def _rank(kind: type) -> tuple[bool, bool, int, str]:
+    name = kind.__name__
+    usual = f"Watched{_base(kind).__name__}"
+    return name != usual, not name.startswith("Watched"), len(kind.__mro__), name
 
 
 def _is_study(kind: type) -> bool:

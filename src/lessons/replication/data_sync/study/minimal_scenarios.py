@@ -6,6 +6,7 @@ from collections.abc import Callable
 from typing import ClassVar
 
 from lessons.check import with_mixin
+from lessons.check.observing import last_observed
 from lessons.minimal.data_sync import Record, Replica, Version
 from lessons.node import message
 from lessons.replication.data_sync.study.minimal_invariants import (
@@ -21,14 +22,14 @@ INVARIANTS = (NoLostEdits, NoResurrection, Convergence)
 
 
 class WatchedReplica(Replica):
-    """Carries out a user's commands, and keeps a durable log of the edits."""
+    """Carries out a user's commands, and keeps a log of the edits."""
 
     watched: ClassVar[tuple[str, ...]] = ("entries", "sequence", "checkpoints", "edits")
 
     def start(self) -> None:
         """Recover the log of edits as well."""
         super().start()
-        self.edits: tuple[UserEdit, ...] = self.disk.get("edits", ())
+        self.edits: tuple[UserEdit, ...] = last_observed(self, "edits", ())
 
     def write(self, key: str, value: str | None) -> None:
         """Log the edit, and apply it."""
@@ -36,7 +37,6 @@ class WatchedReplica(Replica):
         counter = before.vector.get(self.name, 0) + 1
         version = Version(value, self.now, self.name, counter)
         self.edits = (*self.edits, UserEdit(key, version, before.siblings))
-        self.disk.put("edits", self.edits)
         super().write(key, value)
 
     def ask_write(self, key: str = "tent", value: str = "4 persons") -> None:

@@ -10,7 +10,7 @@ from typing import ClassVar
 from zlib import crc32
 
 from lessons.check import Sweep, invariant, with_mixin
-from lessons.check.observing import request_in_hand
+from lessons.check.observing import last_observed, request_in_hand
 from lessons.minimal.file_system import (
     CHUNK_SIZE,
     TIMEOUT,
@@ -88,7 +88,7 @@ class WatchedServer(ChunkServer):
         self.checksums: dict[int, tuple[int, int, int]] = {}
         self.primary_for: dict[int, int] = {}
         self.served = (0, 0, 0)
-        for handle in self.disk.get("handles", ()):
+        for handle in sorted(last_observed(self, "replicas", self.replicas)):
             self.record(handle, self.load(handle))
         super().start()
 
@@ -98,8 +98,7 @@ class WatchedServer(ChunkServer):
         self.checksums[handle] = (replica.version, replica.serial, crc32(replica.data))
 
     def save(self, handle: int, replica: Replica) -> None:
-        """Also remember which chunks to show after a restart."""
-        self.disk.put("handles", tuple(sorted({*self.replicas, handle})))
+        """Save a replica, and show it."""
         super().save(handle, replica)
         self.record(handle, replica)
 

@@ -3,13 +3,14 @@
 from typing import ClassVar
 
 from lessons.agreement.paxos import MultiPaxosClient, MultiPaxosServer
+from lessons.check.observing import last_observed
 from lessons.minimal.paxos import Accept, Acceptor, Proposer, Reject, Vote
 from lessons.node import RpcError
 
 CUSTOMERS = {"p1": "Alice", "p2": "Bob", "p3": "Carol"}
 
 
-class VoteRecorder(Acceptor):
+class WatchedVoter(Acceptor):
     """Also records every vote. The algorithm never reads this record."""
 
     watched: ClassVar[tuple[str, ...]] = ("votes",)
@@ -17,17 +18,18 @@ class VoteRecorder(Acceptor):
     def start(self) -> None:
         """Recover the record."""
         super().start()
-        self.votes: tuple[Vote, ...] = self.disk.get("votes", ())
+        self.votes: tuple[Vote, ...] = last_observed(self, "votes", ())
+        if self.vote is not None and self.vote not in self.votes:
+            self.votes += (self.vote,)  # It survived a crash during its sync.
 
     def save(self, promised: int, vote: Vote | None) -> None:
         """Save the state, and record a new vote."""
         if vote is not None and vote not in self.votes:
             self.votes += (vote,)
-            self.disk.put("votes", self.votes)
         super().save(promised, vote)
 
 
-class WatchedAcceptor(VoteRecorder):
+class WatchedAcceptor(WatchedVoter):
     """Also records every promise and rejected Accept, for the pictures."""
 
     watched = ("promised", "promises", "votes", "rejected")
@@ -35,14 +37,13 @@ class WatchedAcceptor(VoteRecorder):
     def start(self) -> None:
         """Recover the record."""
         super().start()
-        self.promises: tuple[int, ...] = self.disk.get("promises", ())
+        self.promises: tuple[int, ...] = last_observed(self, "promises", ())
         self.rejected: tuple[int, ...] = ()
 
     def save(self, promised: int, vote: Vote | None) -> None:
         """Save the state, and record a new promise."""
         if vote is self.vote:
             self.promises += (promised,)
-            self.disk.put("promises", self.promises)
         super().save(promised, vote)
 
     def on_accept(self, sender: str, request: Accept) -> None:
@@ -61,7 +62,7 @@ class PlainReplica(WatchedAcceptor):
         super().on_accept(sender, request)
 
 
-class ExploredAcceptor(VoteRecorder):
+class ExploredAcceptor(WatchedVoter):
     """Sends no Reject. It affects only retries, and would multiply the states."""
 
     def reply(self, message: object) -> None:
@@ -78,14 +79,12 @@ class WatchedProposer(Proposer):
     def start(self) -> None:
         """Recover the record."""
         super().start()
-        self.inputs: tuple[str, ...] = self.disk.get("inputs", ())
+        self.inputs: tuple[str, ...] = last_observed(self, "inputs", ())
 
     async def propose(self, value: str) -> str:
         """Record the input, and propose it."""
         if value not in self.inputs:
             self.inputs += (value,)
-            self.disk.put("inputs", self.inputs)
-            self.disk.sync()
         return await super().propose(value)
 
     async def ask_propose(self) -> None:

@@ -13,6 +13,7 @@ from lessons.agreement.raft.log import Entry, EntryType
 from lessons.agreement.raft.raft import Raft
 from lessons.agreement.raft.server import Role
 from lessons.check import with_mixin
+from lessons.check.observing import last_observed
 from lessons.minimal import raft as minimal
 from lessons.node import Timer
 
@@ -86,9 +87,9 @@ class WatchedServer(minimal.RaftServer):
         self.initial_state = (term, entries)
 
     def start(self) -> None:
-        if is_new := not self.disk.keys():
-            self.disk.put("has started", True)
-            self.disk.sync()
+        is_new = last_observed(self, "term", None) is None and not self.disk.keys()
+        if is_new:
+            self.disk.sync()  # The scripted runs allow this long for a first start.
         self.converted: tuple[list[minimal.Entry], tuple[Entry, ...]] = ([], ())
         super().start()
         if is_new and any(self.initial_state):  # Only the listing knows its format.
