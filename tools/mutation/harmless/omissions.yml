@@ -41,6 +41,8 @@ foundations/clocks:
 foundations/failure_detection:
 
 foundations/merkle_trees:
+  "verify_inclusion drops `return False` (2)": None is false too.
+  "Replica.repair drops `return`": The round goes on to exchange no keys.
 
 foundations/simulation:
 
@@ -92,6 +94,10 @@ replication/quorums:
 replication/sketches:
 
 replication/verification:
+  "Checker.search drops `return None`": Memoisation only saves time, and the chapter promises no speed.
+  "Checker.was_visited is empty": Memoisation only saves time, and the chapter promises no speed.
+  "Checker.was_visited drops `return True`": Memoisation only saves time, and the chapter promises no speed.
+  "Checker.was_visited drops `return False`": None is false too.
 
 storage/analytics_engine:
 

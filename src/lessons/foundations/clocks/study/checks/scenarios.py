@@ -263,7 +263,9 @@ SWEEPS |= {
     "minimal_hybrid": Sweep(
         chat, 3.0, (WindowsAgree, PostsAreShown), parameters={"clock": hybrid_clock}
     ),
-    "minimal_bank": Sweep(any_audit, 10.0, SnapshotCompletes, asynchronous=True),
+    "minimal_bank": Sweep(
+        any_audit, 10.0, SnapshotCompletes, work=Delivers("Transfer"), asynchronous=True
+    ),
     "minimal_inputs": MINIMAL_INPUTS,
 }
 LISTING_SWEEPS = {
