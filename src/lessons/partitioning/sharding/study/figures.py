@@ -96,7 +96,7 @@ def one_move() -> Figure:
         Message("s1", "s2", "snapshot"),
         Message("Clients", "s1", "add eggs"),
         Message("s1", "s2", "forward"),
-        Message("s2", "s1", "both stored", tone="ok"),
+        Message("s2", "s1", "two acks", tone="ok"),
         Message("s1", "Clients", "saved", tone="ok"),
         "Cutover (epoch 3)",
         Message("s1", "Manager", "make s2 the primary"),
