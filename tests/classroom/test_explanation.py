@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from dataclasses import replace
 from functools import partial
 from importlib import import_module
 from typing import Any
@@ -50,7 +51,11 @@ def Increasing(state: Any) -> bool:
 
 
 def report(
-    old: str, new: str, steps: str, rule: Callable[..., bool] = Increasing
+    old: str,
+    new: str,
+    steps: str,
+    rule: Callable[..., bool] = Increasing,
+    later: str = "",
 ) -> EditReport:
     """Test an edited acceptor on one script, with a wording that needs its classes."""
 
@@ -63,10 +68,15 @@ def report(
         sim.apply(script(steps))
         return sim
 
+    def GoesOn(sim: Simulation) -> None:
+        if later:
+            sim.apply(replace(each, at=sim.now + each.at) for each in script(later))
+            sim.run()
+
     def label(prepare: Any, message: Any) -> str:
         return f"ballot {message.ballot}?" if isinstance(message, prepare) else ""
 
-    declared = {"SWEEPS": {"s": Sweep(build, 9.0)}, "LISTING_SWEEPS": {"s": 1}}
+    declared = {"SWEEPS": {"s": Sweep(build, 9.0, GoesOn)}, "LISTING_SWEEPS": {"s": 1}}
     with (
         edited("paxos", "Acceptor", old, new),
         patch.object(edit_search, "declaration", lambda *where: declared.get(where[2])),
@@ -104,6 +114,13 @@ def test_an_earlier_harmless_difference_is_passed_over() -> None:
     new = "self.reply(Reject(0))\n        if request.ballot < self.promised:"
     why = report(old, new, "1 alice prepare 3; 2 alice prepare 3").explanation
     assert why and "Promise" in why.yours and why.book_event is None
+
+
+def test_a_violation_while_a_final_check_continues_the_run_is_replayed() -> None:
+    found = report(*FORGETS, "1 alice prepare 3", later="1 alice prepare 2")
+    assert found.explanation and found.failing_run
+    _, books = found.failing_run.scene.traces
+    assert "Reject(promised=3)" in books.transcript()
 
 
 def test_a_missing_sync_is_shown_where_it_is_omitted() -> None:

@@ -190,7 +190,7 @@ def _compared(
     search.tell("Comparing your code with the book's")
     # An edit can do anything in a replay, and the verdict stands without one.
     with redirect_stdout(StringIO()), suppress(Exception, SystemExit):
-        if problem.replay:
+        if problem.replay and problem.replay.is_faithful():
             book = problem.replay.on_book().trace
             why = explain_run(problem.replay, style)
         elif problem.trial and (original := search.original(problem)):

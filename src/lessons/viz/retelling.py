@@ -50,6 +50,9 @@ def steps(trace: Trace, style: Style, *, requests: bool = False) -> list[Mark]:
     ]
     places = {event.index: event for event in told[-MAX_STEPS:]}
     if trace.edited and trace.violation:
+        # Many results must not crowd out the crash that lost something.
+        crashes = [e for e in trace.only(Faulted) if e.name in ("crash", "restart")]
+        places |= {event.index: event for event in crashes[-1:]}
         places |= _causes(trace)[-max(MIN_CAUSES, MAX_CAUSES - len(told)) :]
     narrator = Narrator(trace.events, style, {})
     marks = [Mark(0, "The run starts.")]

@@ -247,7 +247,9 @@ class Shrinker:
     def end_earlier(self) -> None:
         """End the run at the failure, or as early as the final check still fails."""
         if self.finding.kind is not FindingKind.FINAL_CHECK:
-            self.case = replace(self.case, until=self.finding.time)
+            # A later failure came while a final check continued the run from its end.
+            if self.case.end is None or self.finding.time <= self.case.end:
+                self.case = replace(self.case, until=self.finding.time)
             return
         times = sorted({event.time for event in self.result.trace})
         bisect_left(

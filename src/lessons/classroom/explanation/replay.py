@@ -96,6 +96,10 @@ class Replay:
             for function, yours, _ in functions:
                 function.__code__ = yours
 
+    def is_faithful(self) -> bool:
+        """Return whether the reader's own code fails a replay in the same way."""
+        return self.switched(inf).finding == self.finding
+
     def steps(self) -> tuple[list[Step], list[Step], list[Step]]:
         """Return the steps of the reader's run, a late switch's and the book's."""
         edited = edited_sections(self.chapter)
@@ -136,7 +140,8 @@ class Replay:
         checks = list(map(only_for_safety, case.sweep.checks))
         until = case.end
         time = self.finding.time
-        if self.finding.kind is FindingKind.INVARIANT and time <= (until or inf):
+        is_before_checks = not checks or (until is not None and time <= until)
+        if self.finding.kind is FindingKind.INVARIANT and is_before_checks:
             checks = []
             until = max(time, min(MARGIN * time, case.sweep.until or inf))
         sweep = replace(case.sweep, build=build, final_checks=checks, work=None)
