@@ -56,6 +56,7 @@ def report(
     steps: str,
     rule: Callable[..., bool] = Increasing,
     later: str = "",
+    until: float | None = 9.0,
 ) -> EditReport:
     """Test an edited acceptor on one script, with a wording that needs its classes."""
 
@@ -76,7 +77,10 @@ def report(
     def label(prepare: Any, message: Any) -> str:
         return f"ballot {message.ballot}?" if isinstance(message, prepare) else ""
 
-    declared = {"SWEEPS": {"s": Sweep(build, 9.0, GoesOn)}, "LISTING_SWEEPS": {"s": 1}}
+    declared = {
+        "SWEEPS": {"s": Sweep(build, until, GoesOn)},
+        "LISTING_SWEEPS": {"s": 1},
+    }
     with (
         edited("paxos", "Acceptor", old, new),
         patch.object(edit_search, "declaration", lambda *where: declared.get(where[2])),
@@ -116,8 +120,13 @@ def test_an_earlier_harmless_difference_is_passed_over() -> None:
     assert why and "Promise" in why.yours and why.book_event is None
 
 
-def test_a_violation_while_a_final_check_continues_the_run_is_replayed() -> None:
-    found = report(*FORGETS, "1 alice prepare 3", later="1 alice prepare 2")
+@pytest.mark.parametrize("until", [9.0, None])
+def test_a_violation_while_a_final_check_continues_the_run_is_replayed(
+    until: float | None,
+) -> None:
+    found = report(
+        *FORGETS, "1 alice prepare 3", later="1 alice prepare 2", until=until
+    )
     assert found.explanation and found.failing_run
     _, books = found.failing_run.scene.traces
     assert "Reject(promised=3)" in books.transcript()

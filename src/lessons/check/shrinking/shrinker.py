@@ -95,7 +95,11 @@ class Shrinker:
         if self.runs >= self.max_runs:
             raise OutOfRuns
         self.runs += 1
-        result = judge(replace(candidate, until=self.end_of(candidate)))
+        end = self.end_of(candidate)
+        result = judge(replace(candidate, until=end))
+        if end != candidate.end and result.finding and result.finding.time > (end or 0):
+            # A final check continued the run, so the failure depends on that end.
+            candidate = replace(candidate, until=end)
         same = self.is_same(result)
         if same and self.accept and result.finding:
             same = self.accept(candidate, result.finding)
@@ -247,9 +251,10 @@ class Shrinker:
     def end_earlier(self) -> None:
         """End the run at the failure, or as early as the final check still fails."""
         if self.finding.kind is not FindingKind.FINAL_CHECK:
-            # A later failure came while a final check continued the run from its end.
-            if self.case.end is None or self.finding.time <= self.case.end:
-                self.case = replace(self.case, until=self.finding.time)
+            earlier = replace(self.case, until=self.finding.time)
+            # The failure may have come while a final check continued the run.
+            if not earlier.sweep.checks or judge(earlier).finding == self.finding:
+                self.case = earlier
             return
         times = sorted({event.time for event in self.result.trace})
         bisect_left(

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from collections.abc import Mapping, Set
+from collections.abc import Mapping, Set, ValuesView
 from dataclasses import dataclass, fields, is_dataclass
 from enum import Enum
 from fractions import Fraction
@@ -75,7 +75,7 @@ class Copier:
                 return frozenset(self.copy(item, within) for item in value)
             case tuple() if not hasattr(value, "_fields"):
                 return tuple([self.copy(item, within) for item in value])
-            case list() | deque():
+            case list() | deque() | ValuesView():
                 return [self.copy(item, within) for item in value]
         return self._object(value, within)
 
