@@ -105,7 +105,9 @@ def test_an_unsupported_python_finds_another_or_says_which_to_install(
 def test_make_lab_lists_every_notebook_in_the_order_of_the_book() -> None:
     links = re.findall(r"\]\((.+?)\.ipynb\)", "\n".join(contents_page.lines()))
     pages = re.findall(r"file: notebooks/(\w+/\w+)", (ROOT / "_toc.yml").read_text())
-    assert links == ["tutorial", *pages]
+    route = ["foundations/simulation", "partitioning/hash_ring"]
+    route += ["replication/crdts", "agreement/raft"]
+    assert links == ["tutorial", *route, *pages]
 
 
 def test_links_to_projects_lead_to_their_text() -> None:

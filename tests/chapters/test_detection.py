@@ -6,7 +6,6 @@ import pytest
 
 from lessons.agreement.raft.study import minimal_naive
 from lessons.agreement.raft.study.checks.counterexamples import COUNTEREXAMPLES
-from lessons.agreement.raft.study.minimal_scenarios import MINIMAL_SWEEP
 from lessons.check import Sweep, sweep
 from lessons.check.detection import Detection, detection_of, recorded_detections
 from lessons.check.sweeps.registry import chapters, offers
@@ -51,9 +50,10 @@ def test_the_sweeps_find_95_percent_of_the_designs_that_they_can_run():
 def test_the_sweep_of_raft_finds_figure_8_and_the_early_reply(design):
     recorded = detection_of(design)
     seeds = [recorded.seeds[0]]
-    failure = sweep(MINIMAL_SWEEP, seeds, parameters={"design": design}).first
+    scenario = offers("agreement/raft")[recorded.sweep_for(seeds[0])]
+    failure = sweep(scenario, seeds, parameters={"design": design}).first
     assert failure is not None and failure.invariant in recorded.violated
-    assert sweep(MINIMAL_SWEEP, seeds).holds
+    assert sweep(scenario, seeds).holds
 
 
 @pytest.mark.extended

@@ -13,8 +13,8 @@ def test_a_violation_without_a_fault_is_reached_step_by_step() -> None:
     vote = ("RaftServer.on_request_vote", "self.voted_for in (None, candidate)", "True")
     player = report_on("raft", *vote).failing_run
     assert player
-    (trace,) = player.scene.traces
-    _, *steps, last = player.scene.marks
+    trace, _ = player.scene.traces
+    _, *steps, last = player.scene.marks_of(0)
     assert "ElectionSafety is violated" in last.text
     assert sum("start election" in step.text for step in steps) == 2
     assert sum("receives RequestVote(" in step.text for step in steps) >= 2

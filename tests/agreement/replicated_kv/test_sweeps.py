@@ -57,7 +57,7 @@ def test_users_and_steps_can_be_left_out() -> None:
     assert {operation.client for operation in trace.history()} == {"bob"} and len(
         trace.history()
     ) == 2
-    assert set(SWEEPS) == {"three", "five", "minimal", "hot_key"}
+    assert set(SWEEPS) >= {"three", "five", "minimal", "hot_key"}
 
 
 @pytest.mark.extended

@@ -17,7 +17,7 @@ from lessons.agreement.raft.study.checks.invariants import (
     servers,
 )
 from lessons.agreement.raft.study.checks.observation import WatchedServer, watched
-from lessons.check import Delivers, Sweep, invariant, log_uniform
+from lessons.check import Delivers, Sweep, invariant, log_uniform, variant
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.raft import ProposalResult, Propose, RaftServer, Role
 from lessons.node import Client, TimedOut
@@ -283,7 +283,7 @@ def random_logs(rng: Random, names: Names, terms: int) -> dict[str, str]:
     return {name: " ".join(map(str, log)) for name, log in logs.items()}
 
 
-def with_rivals(seed: int) -> Simulation:
+def with_rivals(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
     """Force an election in every round, and interrupt it or the new leader.
 
     Logs then conflict far more often than if we waited for election timeouts.
@@ -298,8 +298,9 @@ def with_rivals(seed: int) -> Simulation:
         invariants=SWEEP_INVARIANTS,
     )
     term = rng.randint(0, 3)
+    kind = variant(design, "Rival", mixins=[Rival])
     for name, log in random_logs(rng, names, term).items():
-        sim.add(name, Rival, term=term, log=log)
+        sim.add(name, kind, term=term, log=log)
     sim.add("alice", Writer, servers=names)
     plan_rounds(sim, rng, rng.sample(names, len(names)))
     return sim
