@@ -12,8 +12,10 @@ agreement/coordination:
   "Tree.apply drops `return 'OK'`": A client takes its session ID from the zxid, and ignores this result.
 
 agreement/isolation:
+  "Shard.write_conflict drops `return any((key in tx.writes for key in`": Read validation also prevents lost updates, and commit timestamps order blind writes.
 
 agreement/locks:
+  "LockServer.on_release is empty": The lock still becomes free when its lease expires.
 
 agreement/multi_region:
   "Region.failover_quorum drops `return len(self.regions) // 2 + 1`": A failover then needs every region, and progress is promised only when all are up.
@@ -21,18 +23,28 @@ agreement/multi_region:
 agreement/paxos:
 
 agreement/raft:
+  "RaftServer.on_append_entries_response drops `return` (2)": An old response can only lower the leader's indexes, so it sends some entries again.
 
 agreement/replicated_kv:
+  "Store.execute drops `return 'invalid command'`": An invalid command then returns None on every server, and still has no effect.
 
 agreement/transactions:
+  "Coordinator.retransmit is empty": A participant that is in doubt asks for the outcome itself.
+  "Coordinator.on_ack is empty": The coordinator then remembers and repeats each commit for ever, which costs only space and messages.
 
 dataflow/compute:
+  "Worker.on_assignment drops `return`": The worker repeats a deterministic task, and the master accepts only one report of its current attempt.
+  "Master.pending drops `return []`": Lost map tasks are run again after the job has finished, which does not change its output.
+  "Master.straggler is empty": Backup attempts only shorten a job.
+  "Master.straggler drops `return assignment.task`": Backup attempts only shorten a job.
 
 dataflow/event_processing:
 
 dataflow/machine_learning:
 
 dataflow/message_queue:
+  "Broker.on_produce drops `return` (2)": The broker repeats a correct acknowledgement until its epoch ends.
+  "Consumer.commit is empty": A restarted consumer begins again at offset 0, and processing is only promised at least once.
 
 dataflow/stream_processing:
 
@@ -60,6 +72,9 @@ operations/deployment:
 operations/edge:
 
 operations/gateway:
+  "RetryBudget.deposit is empty": The gateway retries less often, and the budget is only an upper bound.
+  "RetryBudget.withdraw is empty": The gateway retries less often, and the budget is only an upper bound.
+  "RetryBudget.withdraw drops `return True`": The gateway retries less often, and the budget is only an upper bound.
 
 operations/monitoring:
 
@@ -67,6 +82,8 @@ operations/scheduler:
   "Worker.on_assignments drops `return`": An old list wastes work, but fits on the worker, as the page says.
 
 operations/service_registry:
+  "Registry.on_deregister is empty": An unhealthy instance stops renewing, so its lease expires.
+  "SelfPreservingRegistry.evict_expired drops `return`": The grace period has just begun, so nothing is evicted. Only the displayed mode differs.
 
 operations/tracing:
 
@@ -117,8 +134,16 @@ storage/search:
 storage/spatial_database:
 
 storage/sql_engine:
+  "conjuncts drops `return [part for arg in predicate.args f`": The optimizer then treats the predicate as a whole, which is only slower.
+  "uses_only is empty": The filter stays above the join, which is only slower.
+  "uses_only drops `return isinstance(expression, Literal) o`": The filter stays above the join, which is only slower.
+  "is_null_rejecting drops `return evaluate(predicate, dict.fromkeys`": The filter stays above the outer join, which is only slower.
+  "push_down_filters drops `return replace(plan, child=push_down_fil`": The filter stays above the join, which is only slower.
+  "use_hash_joins drops `return replace(plan, child=use_hash_join`": A nested loop join returns the same rows.
+  "use_hash_joins drops `return HashJoin(plan.kind, plan.left, pl`": A nested loop join returns the same rows.
 
 storage/storage_engine:
+  "LsmTree.flush drops `return`": An empty SSTable changes no read.
 
 storage/time_series:
   "encode_dod drops `return '0'`": Zero then takes 16 bits, and no compression ratio is promised.

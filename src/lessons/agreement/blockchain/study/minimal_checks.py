@@ -116,6 +116,9 @@ def forks(seed: int) -> Simulation:
     sim.at(end).heal()
     for output in range(len(SAVINGS.outputs)):
         sim.at(rng.uniform(1, end)).ask(rng.choice(names), "pay", [output, "bob"])
+    # The network may still be unreliable while the two sides catch up.
+    sim.at(end).set_link(loss=rng.choice((0.0, 0.3, 0.6)))
+    sim.at(end + log_uniform(rng, 10, 60)).set_link()
     return sim
 
 

@@ -6,7 +6,7 @@ from collections.abc import Callable, Iterator
 from contextlib import suppress
 from functools import partial
 from random import Random
-from typing import ClassVar
+from typing import ClassVar, cast
 
 from lessons.agreement.replicated_kv.study.checks.invariants import (
     ExactlyOnce,
@@ -263,6 +263,27 @@ def SameResults(rng: Random) -> Iterator[str]:
             yield f"{command} returns {first!r} here, and {second!r} elsewhere"
 
 
+@invariant("A lone client's calls return what a single copy of the store would.")
+def CallersGetResults(rng: Random) -> Iterator[str]:
+    """Judge the returned values, because the client records its own history."""
+    sim = Simulation(rng.getrandbits(32), network=Link(Constant(0.001)))
+    sim.add("n1", KVServer)
+    sim.add("alice", KVClient, servers=("n1",))
+    sim.run(2.0)
+    client = cast(KVClient, sim.node("alice"))
+    refusal = Store().execute(Command("unknown", []))
+    expected = ""
+    for operation in ("put", *rng.choices(("put", "append"), k=2)):
+        value = rng.choice("abc")
+        expected = value if operation == "put" else expected + value
+        written = sim.complete("alice", client.execute(operation, "x", value))
+        read = sim.complete("alice", client.execute("get", "x"))
+        if read != expected:
+            yield f"get(x) returns {read!r} instead of {expected!r}"
+        if refusal is not None and written == refusal:
+            yield f"{operation}(x, {value}) takes effect, but returns {written!r}"
+
+
 def AllOperationsComplete(sim: Simulation) -> Iterator[str]:
     """While a majority can communicate, all clients complete their final read."""
     finish_plan(sim)
@@ -284,4 +305,4 @@ MINIMAL_SWEEP = Sweep(
 )
 SESSIONS_SWEEP = Sweep(many_sessions, 2.0, (AllOperationsComplete, Linearizable))
 LEADERS_SWEEP = Sweep(isolated_leader, 1.1, (AllOperationsComplete, Linearizable))
-COMMANDS_SWEEP = input_sweep(SameResults)
+COMMANDS_SWEEP = input_sweep(SameResults, CallersGetResults)

@@ -301,7 +301,7 @@ def random_shop(seed: int, link: Link, sampling: str, failures: float) -> Simula
     rng = sim.world.rng_for("shop")
     populate(
         sim,
-        sampling or rng.choice(("head", "tail")),
+        sampling or ("tail", "head")[seed % 2],
         percent=rng.choice((0, 25, 50, 50, 100)),
         wait=log_uniform(rng, 0.1, 3.0),
         capacity=rng.choice((1, 2, 100, 100)),

@@ -374,6 +374,7 @@ def interrupted_moves(seed: int) -> Simulation:
     """
     rng = Random(seed)
     sim = cluster(seed)
+    sim.set_invariants([NoLostWrites])  # The sweep checks the history at the end.
     sim.at(0.001).ask("alice", "write", ["milk"])
     writing = rng.randint(1, 3)  # Later writes would cover up an outdated record.
     for number in range(5):
@@ -393,6 +394,38 @@ def interrupted_moves(seed: int) -> Simulation:
             else:
                 sim.at(time).ask(name, "read")
         sim.at(start + 0.25).heal()
+    return sim
+
+
+class BatchShopper(Shopper):
+    """Sends several requests before the first reply can correct its map."""
+
+    def ask_use(self, writes: float) -> None:
+        """Use three keys of shard B, and write each with probability ``writes``."""
+        for key in (CART, OTHER_KEYS[0], key_in("B", "gifts")):
+            value = f"{self.name} {self.steps}" if self.rng.random() < writes else None
+            self.spawn(self.perform(key, value))
+
+
+def power_cuts(seed: int) -> Simulation:
+    """A shard starts empty, and the target of each move crashes during some sync."""
+    rng = Random(seed)
+    sim = Simulation(seed, network=Link(Constant(0.01)), disk=DiskModel(sync=0.002))
+    sim.add("config", WatchedManager, initial=SHARDS)
+    sim.add(SERVERS, WatchedServer, initial=SHARDS)
+    sim.add(("alice", "bob"), BatchShopper)
+    sim.add("operator", Operator)
+    sim.at(0.01).ask("alice", "read")  # Only Bob will fetch a newer map.
+    sim.at(1.0).cut("config", "s1")
+    for name in ("alice", "bob"):
+        sim.at(rng.uniform(1.2, 1.5)).ask(name, "use", [rng.uniform(0.4, 1.0)])
+    sim.at(1.6).heal()
+    delay = 0.064 + log_uniform(rng, 0.0005, 0.006)  # After the snapshot's arrival.
+    for start in range(1, rng.randint(3, 10)):
+        target = SERVERS[start % 2]
+        sim.at(start).ask("operator", "move", [target])
+        sim.at(start + delay).restart(target)
+        sim.at(start + 0.9).ask("bob", "use", [0.0])
     return sim
 
 
@@ -429,6 +462,7 @@ def stalled_move(seed: int) -> Simulation:
     """A node is down or cut off for up to 30 s, from some step of a migration on."""
     rng = Random(seed)
     sim = cluster(seed)
+    sim.set_invariants([NoLostWrites])
     sim.apply(script("0.01 alice write milk; 0.1 operator move s2"))
     start = rng.uniform(0.12, 0.19)
     end = start + log_uniform(rng, 0.2, 30.0)

@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
-from itertools import cycle
+from itertools import cycle, permutations
 from random import Random
 from string import ascii_lowercase
 
@@ -14,7 +14,7 @@ from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.phases import plan_phases
 from lessons.minimal.file_system import Chunk, FileClient
 from lessons.node import message
-from lessons.sim import DiskModel, Link, LogNormal, Simulation, Uniform, script
+from lessons.sim import DiskModel, Link, LogNormal, Network, Simulation, Uniform, script
 from lessons.storage.file_system.study.minimal_scenarios import (
     INVARIANTS,
     SERVERS,
@@ -102,6 +102,20 @@ def failing_replicas(seed: int) -> Simulation:
     return sim
 
 
+def lossy_pipeline(seed: int) -> Simulation:
+    """No node fails, but any step of a write may be lost between the chunkservers."""
+    rng = Random(seed)
+    servers = SERVERS[: rng.choice((2, 3))]
+    lossy = replace(NETWORKS[0], loss=rng.uniform(0.05, 0.3))
+    network = Network(NETWORKS[0], dict.fromkeys(permutations(servers, 2), lossy))
+    sim = Simulation(seed, network=network, invariants=INVARIANTS)
+    sim.add("master", WatchedMaster, servers=servers)
+    sim.add(servers, WatchedServer)
+    for name, share in (("alice", 0.6), ("bob", 0.0)):
+        sim.add(name, BusyUser, nearest=rng.choice(servers), write_share=share)
+    return sim
+
+
 #: Races that random faults rarely produce. Each follows Alice's write of "old", and a
 #: read by which Bob caches the chunk's locations. Heartbeats are 108 ms apart.
 RACES = (
@@ -181,6 +195,9 @@ def OperationsComplete(sim: Simulation) -> list[str]:
 
 
 RACE_SWEEP = Sweep(race, 1.5, (AcknowledgedWritesSurvive, OperationsComplete))
+LOSS_SWEEP = Sweep(
+    lossy_pipeline, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)
+)
 PHASES_SWEEP = Sweep(
     failing_replicas, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)
 )

@@ -1,10 +1,11 @@
 """The chapter's guarantees. Each returns a description of a violation, or None."""
 
 from collections import Counter
-from collections.abc import Collection, Iterable
+from collections.abc import Collection, Iterable, Iterator
 
 from lessons.check import invariant
-from lessons.minimal.paxos import Vote
+from lessons.check.sweeps.work import sent
+from lessons.minimal.paxos import Accept, Accepted, Promise, Vote
 from lessons.sim import Simulation, State
 
 
@@ -67,6 +68,35 @@ def ConsensusValidity(state: State) -> str | None:
     proposers = [node for node in state.values() if "inputs" in node]
     invented = outcomes(state).difference(*(node.inputs for node in proposers))
     return f"“{min(invented)}” was never proposed" if invented else None
+
+
+@invariant("An acceptor never votes in a ballot below one that it has promised.")
+def PromisesAreKept(sim: Simulation) -> Iterator[str]:
+    """Check a premise of the proof, which fails far more often than its conclusion."""
+    promised: Counter[str] = Counter()
+    announced: set[tuple[str, Vote]] = set()
+    for event in sent(sim, Promise, Accepted):
+        name = event.node
+        match event.message:
+            case Promise(ballot=ballot):
+                promised[name] = max(promised[name], ballot)
+            case Accepted(vote=vote) if (name, vote) not in announced:
+                announced.add((name, vote))
+                if vote.ballot < promised[name]:
+                    yield (
+                        f"{name} promised ballot {promised[name]}, and then voted in "
+                        f"ballot {vote.ballot}"
+                    )
+
+
+@invariant("A ballot never has two values.")
+def OneValuePerBallot(sim: Simulation) -> Iterator[str]:
+    """Check the premise that makes the vote with the highest ballot unambiguous."""
+    values: dict[int, str] = {}
+    for event in sent(sim, Accept):
+        ballot, value = event.message.ballot, event.message.value
+        if (first := values.setdefault(ballot, value)) != value:
+            yield f"ballot {ballot} asked for votes for both “{first}” and “{value}”"
 
 
 @invariant("Only one customer is given the seat.")

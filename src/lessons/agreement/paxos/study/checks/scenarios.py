@@ -10,6 +10,8 @@ from lessons.agreement.paxos.study.checks.invariants import (
     ConsensusAgreement,
     ConsensusValidity,
     LastingAgreement,
+    OneValuePerBallot,
+    PromisesAreKept,
     Termination,
     TotalOrder,
     outcomes,
@@ -176,7 +178,7 @@ def AnyMajorityDecides(sim: Simulation) -> str | None:
     """A proposer decides with the help of any majority of the acceptors.
 
     We take the majority that knows least about the outcome so far, because it is the
-    most likely to contradict that outcome.
+    most likely to contradict that outcome. The others answer only after the decision.
     """
     rng = sim.world.rng_for("last ballot")
     sim.run(sim.now + log_uniform(rng, 0.01, LONGEST_OUTAGE))
@@ -188,10 +190,11 @@ def AnyMajorityDecides(sim: Simulation) -> str | None:
     def support(name: str) -> int:
         acceptor: Any = sim.node(name)
         vote: Vote = acceptor.vote or Vote(0, "")
-        return vote.ballot if vote.value in known else -vote.ballot
+        return vote.ballot if vote.value in known or not known else -vote.ballot
 
-    for name in sorted(acceptors, key=support)[len(acceptors) // 2 + 1 :]:
-        sim.faults.crash(name)
+    stragglers = sorted(acceptors, key=support)[len(acceptors) // 2 + 1 :]
+    for name in stragglers:
+        sim.faults.pause(name)
     loser = min(PROPOSERS, key=lambda name: CUSTOMERS[name] in known)
     sim.faults.heal()
     sim.faults.resume(loser)
@@ -199,8 +202,17 @@ def AnyMajorityDecides(sim: Simulation) -> str | None:
         sim.faults.restart(loser)
     sim.faults.ask(loser, "propose")
     sim.at(sim.now + 0.001).replay_messages(rng.choice((1, 20)), loser)
+    if rng.random() < 0.3:  # Old requests arrive between the two phases.
+        for name in sorted({*acceptors} - {*stragglers}):
+            sim.at(sim.now + PHASE / 2).restart(name)
+            sim.at(sim.now + PHASE * 0.6).replay_messages(5, name)
     sim.run(sim.now + 5.0)
-    return f"{loser} has not decided" if sim.state[loser].decision is None else None
+    if sim.state[loser].decision is None:
+        return f"{loser} has not decided"
+    for name in stragglers:
+        sim.faults.resume(name)
+    sim.run(sim.now + 2 * PHASE)
+    return None
 
 
 def random_phases(rng: Random, ballots: int) -> list[tuple[int, int]]:
@@ -324,9 +336,11 @@ SWEEPS = {
         contention, until=10.0, final_checks=Termination, aimed=True, asynchronous=True
     ),
     "minimal_quorums": Sweep(
-        changing_quorums, until=0.2, final_checks=AnyMajorityDecides
+        changing_quorums,
+        until=0.2,
+        final_checks=(AnyMajorityDecides, PromisesAreKept, OneValuePerBallot),
     ),
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
-LISTING_SWEEPS = {"minimal_quorums": 200, "minimal": 15}
+LISTING_SWEEPS = {"minimal_quorums": 130, "minimal": 15}

@@ -175,17 +175,19 @@ SWEEPS = {
     ),
     "minimal_returns": Sweep(minimal_scenarios.interrupted_moves, 2.1, MINIMAL_CHECKS),
     "minimal_hot": Sweep(minimal_scenarios.hot_cart, 1.2, Linearizable),
+    "minimal_power": Sweep(minimal_scenarios.power_cuts, 10.0, Linearizable),
     "minimal_stalls": Sweep(minimal_scenarios.stalled_move, 31.0, MINIMAL_CHECKS),
     "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 10,
-    "minimal_returns": 12,
+    "minimal_returns": 8,
     "minimal_races": 4,
     "minimal": 5,
     "minimal_links": 3,
-    "minimal_stalls": 14,
+    "minimal_stalls": 12,
     "minimal_hot": 20,
+    "minimal_power": 24,
 }
 
 

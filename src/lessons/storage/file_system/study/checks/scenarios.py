@@ -197,6 +197,7 @@ SWEEPS = {
     "minimal": minimal_scenarios.SWEEP,
     "minimal_races": minimal_sweeps.RACE_SWEEP,
     "minimal_phases": minimal_sweeps.PHASES_SWEEP,
+    "minimal_losses": minimal_sweeps.LOSS_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),
@@ -207,4 +208,9 @@ SWEEPS = {
     "renames": Sweep(random_renames, 0.6, work=something_is_done),
     "overlaps": Sweep(overlapping_writes, 1.3, work=something_is_done),
 }
-LISTING_SWEEPS = {"minimal_races": 11, "minimal_phases": 65, "minimal": 16}
+LISTING_SWEEPS = {
+    "minimal_races": 11,
+    "minimal_phases": 59,
+    "minimal_losses": 6,
+    "minimal": 16,
+}
