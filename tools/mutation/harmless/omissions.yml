@@ -4,6 +4,10 @@ agreement/blockchain:
   "Miner.on_block drops `return`": The tree checks the proof of work again, and adding a known block changes nothing.
 
 agreement/byzantine:
+  "Replica.propose drops `return`": Every replica ignores a proposal from a backup, or for a view that has not begun.
+  "Replica.check_prepared drops `return` (2)": The replica repeats its Commit, which counts only once.
+  "Replica.valid_certificate drops `return False`": Padding adds no signer. It matters only where the size of a message is limited.
+  "Replica.valid_report drops `return False`": Each certificate is still checked. Padding matters only where the size of a message is limited.
 
 agreement/configuration:
 
@@ -12,6 +16,7 @@ agreement/coordination:
   "Tree.apply drops `return 'OK'`": A client takes its session ID from the zxid, and ignores this result.
 
 agreement/isolation:
+  "Transaction.commit drops `return self.start`": A read-only transaction is then validated like any other, and only aborts more often.
   "Shard.write_conflict drops `return any((key in tx.writes for key in`": Read validation also prevents lost updates, and commit timestamps order blind writes.
 
 agreement/locks:
@@ -21,6 +26,7 @@ agreement/multi_region:
   "Region.failover_quorum drops `return len(self.regions) // 2 + 1`": A failover then needs every region, and progress is promised only when all are up.
 
 agreement/paxos:
+  "Proposer.on_reject is empty": Each retry still has a higher ballot, so the proposer catches up more slowly.
 
 agreement/raft:
   "RaftServer.on_append_entries_response drops `return` (2)": An old response can only lower the leader's indexes, so it sends some entries again.
@@ -82,7 +88,6 @@ operations/scheduler:
   "Worker.on_assignments drops `return`": An old list wastes work, but fits on the worker, as the page says.
 
 operations/service_registry:
-  "Registry.on_deregister is empty": An unhealthy instance stops renewing, so its lease expires.
   "SelfPreservingRegistry.evict_expired drops `return`": The grace period has just begun, so nothing is evicted. Only the displayed mode differs.
 
 operations/tracing:

@@ -93,6 +93,9 @@ def random_faults(seed: int) -> Simulation:
         ("crash", "pause", "partition"), every=10.0, duration=log_uniform(rng, 10, 80)
     )
     sim.inject_random_faults(faults, until=60.0)
+    # Some fail their health checks. Of the others, CrashedInstancesLeave needs three.
+    for name in shops(size)[rng.randint(3, size) :]:
+        sim.at(rng.uniform(40, 70)).ask(name, "toggle_database")
     return sim
 
 

@@ -113,6 +113,8 @@ def lossy_pipeline(seed: int) -> Simulation:
     sim.add(servers, WatchedServer)
     for name, share in (("alice", 0.6), ("bob", 0.0)):
         sim.add(name, BusyUser, nearest=rng.choice(servers), write_share=share)
+    for name in sim.kinds:  # Either end of a call may be the first to time out.
+        sim.at(0.0).drift_clock(name, rng.choice((0.905, 1.0)))
     return sim
 
 

@@ -182,6 +182,12 @@ class Forger(Replica):
             for vote in self.imitations(kind(0, 0, request)):
                 self.send(to, vote)
 
+    def ask_depose(self, view: int) -> None:
+        """Pretend that the others want to move on to a view."""
+        for report in self.imitations(ViewChange(view, ())):
+            if report.signer != self.name:
+                self.publish(report)
+
     def offer_new_view(self) -> None:
         """Offer our view without proof, and then lie to the next primary."""
         view = self.view

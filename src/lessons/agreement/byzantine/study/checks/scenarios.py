@@ -3,6 +3,7 @@
 from collections.abc import Mapping
 from itertools import cycle, permutations
 from random import Random
+from typing import cast
 
 from lessons.agreement.byzantine.bracha import Bracha
 from lessons.agreement.byzantine.ledger import LedgerReplica
@@ -28,8 +29,8 @@ from lessons.agreement.byzantine.study.checks.nodes import (
     WatchedReplica,
     Writer,
 )
-from lessons.check import Changes, Sweep, with_mixin
-from lessons.minimal.byzantine import Keys, Replica
+from lessons.check import Changes, Sweep, input_sweep, invariant, with_mixin
+from lessons.minimal.byzantine import Keys, NewView, Replica, ViewChange
 from lessons.sim import Constant, Exponential, Link, Nemesis, Simulation, Uniform
 
 Design = type[Replica]
@@ -290,7 +291,27 @@ def forgeries(seed: int) -> Simulation:
         sim.at(0.1).crash(forger)
     # The first correct replica never times out for this request, so it has to join in.
     sim.at(0.11).ask("alice", "submit", ["pay Carol", [forger, *correct[1:]]])
+    if rng.random() < 0.3:
+        sim.at(rng.uniform(0.0, 0.1)).ask(forger, "depose", [rng.randint(1, 20)])
     return sim
+
+
+@invariant("A view begins only when its own primary has signed a NewView.")
+def PrimaryBeginsView(rng: Random) -> str | None:
+    """Let a backup present genuine reports, which could disrupt every view."""
+    sim = cluster()
+    sim.run(0.01)
+    view = rng.randint(1, 8)
+    primary = cast(Replica, sim.node("r0")).primary(view)
+    backups = [name for name in names(4) if name != primary]
+    forger, victim = rng.sample(backups, 2)
+    reports = tuple(Keys(name).sign(ViewChange(view, ())) for name in backups)
+    node = sim.node(forger)
+    node.after(0.0, node.send, victim, Keys(forger).sign(NewView(view, reports, ())))
+    sim.run(0.025)
+    if sim.state[victim].view == view and sim.state[victim].active:
+        return f"{victim} begins view {view} on the word of {forger}, a backup"
+    return None
 
 
 PREMISES = (VotesAreBinding, CommitsAreSafe)
@@ -311,6 +332,7 @@ SWEEPS = {
     "camps": Sweep(two_camps, until=0.1, work=Changes("received")),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
     "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
+    "offers": input_sweep(PrimaryBeginsView),
 }
 LISTING_SWEEPS = {
     "camps": 10,
@@ -319,4 +341,5 @@ LISTING_SWEEPS = {
     "lies": 25,
     "partitions": 15,
     "views": 35,
+    "offers": 3,
 }

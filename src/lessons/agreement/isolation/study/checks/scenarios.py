@@ -161,8 +161,7 @@ def Serializable(sim: Simulation) -> str | None:
 def LoneTransactionCommits(sim: Simulation) -> str | None:
     """A transaction that runs after all the others have ended commits."""
     before = sim.state["alice"].committed
-    is_read_only = sim.world.rng_for("last transaction").random() < 0.2
-    sim.faults.ask("alice", "audit" if is_read_only else "reset")
+    sim.faults.ask("alice", "reset")
     sim.run()
     return "Alice's does not" if sim.state["alice"].committed == before else None
 

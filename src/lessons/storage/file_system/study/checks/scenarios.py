@@ -210,7 +210,7 @@ SWEEPS = {
 }
 LISTING_SWEEPS = {
     "minimal_races": 11,
-    "minimal_phases": 59,
-    "minimal_losses": 6,
+    "minimal_phases": 56,
+    "minimal_losses": 10,
     "minimal": 16,
 }
