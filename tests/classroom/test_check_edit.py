@@ -13,6 +13,7 @@ import pytest
 
 from lessons.check import SimulationCheck, Sweep, input_sweep, invariant
 from lessons.classroom import EditReport, check_edit
+from lessons.classroom.names import name_conflicts
 from lessons.sim import Simulation
 from tests.edits import edited, report_on
 
@@ -99,6 +100,11 @@ def test_an_observer_does_not_hide_the_line_of_an_exception() -> None:
     read = ("RegisterClient.read", "await self.store(newest)")
     with edited("quorums", *read, "await self.gather(None, None, None)"):
         assert "in `read`, at `await self.gather(" in check_edit("quorums").text()
+
+
+def test_a_field_is_not_confused_with_the_index_of_a_list_or_an_event() -> None:
+    with edited("clocks", "VectorClock", "self.index", "self.position"):
+        assert not name_conflicts("foundations/clocks").renamed
 
 
 def test_an_exception_shows_its_line_and_the_run_so_far() -> None:

@@ -68,7 +68,7 @@ def name_conflicts(chapter: str, only_checks: bool = False) -> NameConflicts:
     lost = frozenset(before - after)
     study = _study(chapter, only_checks)
     text = "\n".join(study.values()) if after - before else ""
-    renamed = {name for name in lost if re.search(rf"(\.|def ){name}\b", text)}
+    renamed = {name for name in lost if _is_used(name, text, original)}
     clashing: set[str] = set()
     reshaped: set[str] = set()
     for kind, observer in _observers(chapter, study, only_checks):
@@ -76,6 +76,14 @@ def name_conflicts(chapter: str, only_checks: bool = False) -> NameConflicts:
         clashing |= taken & _new_members(kind, original, edited)
         reshaped |= {name for name in taken if _takes_fewer(observer, kind, name)}
     return NameConflicts(lost, *map(frozenset, (renamed, clashing, reshaped)))
+
+
+def _is_used(name: str, study: str, listing: str) -> bool:
+    """Whether a study's text uses one of its listing's names."""
+    is_declared = re.search(rf"(?m)^ {{4}}(def )?{name}\b", listing)
+    # Sequences have an ``index`` too, which says nothing about an internal field.
+    owner = "self" if hasattr(tuple, name) and not is_declared else ""
+    return bool(re.search(rf"({owner}\.|def ){name}\b", study))
 
 
 @lru_cache(maxsize=4)

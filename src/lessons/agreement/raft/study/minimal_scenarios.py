@@ -17,7 +17,7 @@ from lessons.agreement.raft.study.checks.invariants import (
     servers,
 )
 from lessons.agreement.raft.study.checks.observation import WatchedServer, watched
-from lessons.check import Delivers, Sweep, invariant, log_uniform, variant
+from lessons.check import Delivers, Sweep, invariant, log_uniform, with_mixin
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.raft import ProposalResult, Propose, RaftServer, Role
 from lessons.node import Client, TimedOut
@@ -298,7 +298,7 @@ def with_rivals(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:
         invariants=SWEEP_INVARIANTS,
     )
     term = rng.randint(0, 3)
-    kind = variant(design, "Rival", mixins=[Rival])
+    kind = Rival if design is RaftServer else with_mixin(design, Rival)
     for name, log in random_logs(rng, names, term).items():
         sim.add(name, kind, term=term, log=log)
     sim.add("alice", Writer, servers=names)
