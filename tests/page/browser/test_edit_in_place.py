@@ -9,7 +9,7 @@ from playwright.sync_api import expect
 
 from lessons.classroom.exercise import find
 from tests.browser import save_screenshot
-from tests.page.browser.reader import FIRST, TIMEOUT, Reader
+from tests.page.browser.reader import FIRST, TIMEOUT, Reader, confirming
 
 if TYPE_CHECKING:
     from playwright.sync_api import Locator, Page
@@ -85,7 +85,8 @@ def test_a_listing_can_be_broken_kept_and_restored(page: Page, reader: Reader) -
     page.reload()
     page.evaluate(LAB_REQUEST)
     assert page.evaluate(VALUE, ADD_NODE) == "ZeroDivisionError"
-    page.evaluate("document.dispatchEvent(new Event('lessons:restore-code'))")
+    with confirming(page):
+        page.evaluate("document.dispatchEvent(new Event('lessons:restore-code'))")
     page.wait_for_function("changes === 1")
     assert page.evaluate(VALUE, ADD_NODE) == "'None'"
     expect(listing).not_to_contain_text("1 / 0")

@@ -115,7 +115,7 @@ def draw_cluster(moment: Moment) -> Content:
     names = [node.name for node in moment.clients]
     active = [name for name in names if name == "alice" or moment.last_operation(name)]
     clients = Row([client(moment, name) for name in active], gap=24)
-    return Column([clients, servers], gap=100)
+    return Column([clients, servers], gap=84)
 
 
 def label(message: object) -> str:
