@@ -21,7 +21,7 @@ UNSAFE = [
     ("isolation", "Transaction", "read.covers(key)", "False", "Serializable"),
     ("byzantine", "Replica", "len(signers) >= self.quorum and ", "", PBFT),
     ("byzantine", "Replica", "f: int = 1", "f: int = 0", PBFT),
-    ("byzantine", "Replica", "self.accepted = {}", "pass", PBFT),
+    ("byzantine", "Replica", "self.accepted = {}", "pass", "VotesAreBinding"),
     ("byzantine", "Replica", ": proposal.view)", ": -proposal.view)", PBFT),
 ]
 STALLING = [

@@ -187,11 +187,21 @@ def test_a_run_without_faults_or_results_is_told_by_its_requests() -> None:
 
 @pytest.mark.extended
 def test_a_long_failing_run_gives_way_to_a_short_one() -> None:
-    kept = "getattr(self, 'votes', set())"  # The first failure has over 2,000 events.
-    report = report_on("raft", "RaftServer.start_election", "set()", kept)
-    assert report.name == "ElectionSafety"
-    assert report.failing_run
-    assert max(map(len, report.failing_run.scene.traces)) < 500
+    def build(seed: int) -> Simulation:
+        @invariant("No server is down.")
+        def AllUp(state: Any) -> bool:
+            return all(node.up for node in state.values())
+
+        sim = cluster(seed)
+        sim.set_invariants([AllUp])
+        sim.run(0.5 if seed else 20.0)  # Shrinking cannot shorten this part.
+        sim.at(sim.now + 0.1).crash("n1")
+        return sim
+
+    found = report("True", Sweep(build, 30.0))
+    assert found.name == "AllUp" and "seed 1" in found.text()
+    assert found.failing_run
+    assert len(found.failing_run.scene.traces[0]) < 500
 
 
 def test_a_property_that_saw_nothing_is_not_listed() -> None:
