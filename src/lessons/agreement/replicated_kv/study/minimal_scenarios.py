@@ -276,8 +276,11 @@ def CallersGetResults(rng: Random) -> Iterator[str]:
     for operation in ("put", *rng.choices(("put", "append"), k=2)):
         value = rng.choice("abc")
         expected = value if operation == "put" else expected + value
-        written = sim.complete("alice", client.execute(operation, "x", value))
-        read = sim.complete("alice", client.execute("get", "x"))
+        try:
+            written = sim.complete("alice", client.execute(operation, "x", value))
+            read = sim.complete("alice", client.execute("get", "x"))
+        except OutcomeUnknown:  # Giving up is a lack of progress, and not an error.
+            raise TimeoutError("Alice gives up") from None
         if read != expected:
             yield f"get(x) returns {read!r} instead of {expected!r}"
         if refusal is not None and written == refusal:
