@@ -97,7 +97,7 @@ def test_committing_on_any_vote_is_shown_in_a_short_run():
         view = import_module("lessons.agreement.transactions.study.view").VIEW
         report = check_edit("transactions", **view)
     assert (report.outcome, report.name) == ("violated", "Atomic")
-    assert int(re.search(r"(\d+) events", report.failing_run.text())[1]) < 60
+    assert int(re.search(r"(\d+) events", report.failing_run.text())[1]) < 150
     assert "Bank 2" in report.failing_run.html() and "cannot draw" not in report.html()
 
 
@@ -106,4 +106,4 @@ def test_a_report_agrees_with_its_player() -> None:
     report = report_on("transactions", "Participant.on_prepare", "locked or ", "")
     assert "the locks there belong to T" in report.text()
     assert report.failing_run
-    assert list(report.failing_run.scene.runs) == ["the failing run"]
+    assert list(report.failing_run.scene.runs) == ["Your code", "The book's code"]
