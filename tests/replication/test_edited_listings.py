@@ -36,7 +36,11 @@ UNSAFE = {
     "sketches Server.start": ("self.disk.sync()", "pass", "MergeEqualsUnion"),
 }
 STALLING = {
-    "quorums RegisterClient.load_newest": ("self.r,", "3,", "QuorumSuffices"),
+    "quorums RegisterClient.load_newest": (
+        "self.r,",
+        "len(self.replicas),",
+        "QuorumSuffices",
+    ),
     "cache CacheNode.on_delete": ("self.reply(Deleted())", "pass", "WriteCompletes"),
     "cache CacheNode.on_get": ("record is not None", "False", "LoadIsTakenOver"),
     "cache LRUCache.put": ("+ size > self.capacity", "> 0", "KeepsWhatFits"),
@@ -152,4 +156,5 @@ def test_equal_values_are_not_given_as_evidence_of_divergence():
 @pytest.mark.extended
 def test_the_read_that_is_not_linearizable_is_named():
     edit = (".version > self.current().version", ".counter >= self.current().counter")
-    assert "read() by" in report_on("quorums", "Replica.on_store", *edit).text()
+    verdict = report_on("quorums", "Replica.on_store", *edit).sentences[0]
+    assert verdict.startswith("Linearizable is violated: Alice read “")

@@ -319,9 +319,8 @@ def several_keys(seed: int) -> Simulation:
     return sim
 
 
-@invariant("A key that fits in the cache is loaded once, until it expires or changes.")
 def OneQueryPerKey(sim: Simulation) -> Iterator[str]:
-    """Count the queries of a run of ``several_keys``."""
+    """A key that fits in the cache is loaded once, until it expires or changes."""
     for database in sim.state.watching("queries"):
         if database.queries > len(PAGE_KEYS):
             yield f"{len(PAGE_KEYS)} keys were loaded with {database.queries} queries"
