@@ -40,7 +40,7 @@ def work_and_come_back(student: Student) -> None:
     student.come_back_twice()
     assert student.exercises() == exercises
     expect(student.cell(EDIT)).to_contain_text(EDIT)
-    expect(student.cell("def by_counting")).to_contain_text("raft/electable: all")
+    expect(student.cell("def electable")).to_contain_text("raft/electable: all")
     report = student.cell("None: return []").locator(".lesson-report")
     expect(report).to_contain_text("edited listing RaftServer.is_up_to_date")
 
