@@ -166,8 +166,7 @@ def draw(moment: Moment) -> Content:
     ]
     boxes = [store(moment, replica.name) for replica in moment.servers]
     stores = Row(boxes[:2], gap=76, overflow="stack")
-    gap = 6 if boxes[2:] else 18  # A second row must still fit in a laptop's window.
-    return Column([stores, *boxes[2:], Row(key, gap=6)], gap=gap)
+    return Column([stores, *boxes[2:], Row(key, gap=6)], gap=18)
 
 
 def label(message: object) -> str:
