@@ -103,6 +103,7 @@ def test_an_invariant_that_sees_nothing_names_the_class_to_use(
         ("transactions", {"    sim = ": "    global sim; sim = "}, "VIEW", "memory"),
         ("locks", {"4.0": "0.3"}, "LEASE_VIEW", "Alice: working from"),
         ("failure_detection", {}, "TABLES_VIEW", "dead #1"),
+        ("gateway", {"range(150)": "range(30)"}, "VIEW", "s1: open"),
     ],
 )
 def test_the_picture_shows_the_experiment(
@@ -111,6 +112,13 @@ def test_the_picture_shows_the_experiment(
     names = adapted(chapter, changes)
     picture = declaration(full_name(chapter) or chapter, "view", view)
     assert drawn in str(play(names["sim"].trace, **picture).scene.document())
+
+
+def test_a_still_picture_shows_the_moment_that_was_asked_for() -> None:
+    names = adapted("merkle_trees", {})
+    for time, is_equal in [(0.15, True), (3.9, False), (7.0, True)]:
+        figure = names["picture"](names["trace"], time, "n1", "n3")
+        assert ("differ in 0 of" in figure.alt) == is_equal
 
 
 @pytest.mark.parametrize("chapter", ["raft", "message_queue"])

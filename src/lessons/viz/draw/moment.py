@@ -84,6 +84,16 @@ class Moment:
         self._changes: list[Changed] = []
         self._read = {"nodes"}
 
+    @classmethod
+    def at(cls, trace: Trace, time: float) -> Moment:
+        """Return the state after all events up to ``time``, in seconds."""
+        moment = cls(trace)
+        for event in trace.events:
+            if event.time > time:
+                break
+            moment.advance(event)
+        return moment
+
     def __getitem__(self, name: str) -> NodeState:
         if name not in self._nodes:
             raise UnknownNode(name, list(self._nodes))

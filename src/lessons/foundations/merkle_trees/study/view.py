@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Callable, Mapping, Sequence
 from typing import Any
 
 from lessons.foundations.merkle_trees import TreeHead
@@ -12,7 +12,7 @@ from lessons.foundations.merkle_trees.study.checks.scenarios import (
     GetTreeHead,
 )
 from lessons.minimal import merkle_trees as minimal
-from lessons.trace import Changed, Fired, Invoked, Returned
+from lessons.trace import Changed, Fired, Invoked, Returned, Trace
 from lessons.viz import Style
 from lessons.viz.draw import (
     At,
@@ -21,6 +21,7 @@ from lessons.viz.draw import (
     Chip,
     Column,
     Content,
+    Figure,
     Line,
     Moment,
     Responsive,
@@ -123,7 +124,11 @@ def tone_of(moment: Moment, name: str, node: int) -> str | None:
     return "ok" if repaired else "pending"
 
 
-def store(moment: Moment, name: str) -> Box:
+def store(
+    moment: Moment,
+    name: str,
+    colour: Callable[[Moment, str, int], str | None] = tone_of,
+) -> Box:
     """Draw a replica's tree above the keys and values in its buckets."""
     replica = moment[name]
     common = set(replica.items).intersection(*(each.items for each in moment.servers))
@@ -131,7 +136,7 @@ def store(moment: Moment, name: str) -> Box:
     nodes: dict[Position, Content] = {}
     for node, digest in replica.hashes.items():
         depth = node.bit_length() - 1
-        tone = tone_of(moment, name, node)
+        tone = colour(moment, name, node)
         chip: Content = Chip(digest, mono=True, tone=tone, width=54)
         if tone == "muted":
             chip = Text(digest, mono=True, tone=tone)
@@ -167,6 +172,23 @@ def draw(moment: Moment) -> Content:
     boxes = [store(moment, replica.name) for replica in moment.servers]
     stores = Row(boxes[:2], gap=76, overflow="stack")
     return Column([stores, *boxes[2:], Row(key, gap=6)], gap=18)
+
+
+def picture(trace: Trace, time: float, first: str, second: str) -> Figure:
+    """Compare the trees of two replicas as they were at ``time``, in seconds."""
+    moment = Moment.at(trace, time)
+    ours, theirs = moment[first].hashes, moment[second].hashes
+    differing = [node for node in ours if ours[node] != theirs[node]]
+
+    def colour(moment: Moment, name: str, node: int) -> str:
+        return "pending" if node in differing else "muted"
+
+    boxes = [store(moment, name, colour) for name in (first, second)]
+    return Figure(
+        Row(boxes, gap=24, align="start", overflow="stack"),
+        alt=f"{first} and {second} differ in {len(differing)} of {len(ours)} hashes.",
+        caption=f"Two of the trees at {time:g} s. Hashes that differ have a frame.",
+    )
 
 
 def label(message: object) -> str:

@@ -19,6 +19,7 @@ from lessons.viz.draw import (
     Chip,
     Column,
     Content,
+    Figure,
     Moment,
     Row,
     Scene,
@@ -59,8 +60,10 @@ def narrate(event: object) -> str:
 
 
 def draw_server(moment: Moment, name: str) -> Box:
-    """Draw a server's queue."""
-    queue = moment[name].fields.get("queue", 0)
+    """Draw a server, with its queue if that is watched."""
+    queue = moment[name].fields.get("queue")
+    if queue is None:
+        return Box(f"Server {name[1:]}", node=name)
     bar = Bar(min(queue, LONG_QUEUE), LONG_QUEUE, f"queue {queue}", width=50)
     return Box(f"Server {name[1:]}", bar, node=name)
 
@@ -95,18 +98,36 @@ def draw_gateway(moment: Moment, name: str) -> Box:
     return Box(f"Gateway {name[1:]}", content, node=name)
 
 
-def draw_shop(moment: Moment) -> Content:
-    """Draw the users and gateways above the servers."""
+def draw_client(moment: Moment, name: str) -> Box:
+    """Draw a client. The chapter's own users also show their latest response."""
+    if name != USERS:
+        return Box(name.capitalize(), node=name)
     status = moment[USERS].fields.get("status")
     tone = "failed" if status and status >= 400 else None
     last = Chip(f"last status: {status or 'none'}", tone=tone)
+    return Box("Users", last, node=USERS, width=170)
+
+
+def draw_shop(moment: Moment) -> Content:
+    """Draw the clients and gateways above the servers."""
     names = [node.name for node in moment.servers]
-    front = [Box("Users", last, node=USERS, width=170)]
+    front = [draw_client(moment, client.name) for client in moment.clients]
     front += [draw_gateway(moment, n) for n in names if n.startswith("g")]
     front += [Box("Registry", node=n) for n in names if n == "registry"]
     servers = [draw_server(moment, name) for name in names if name.startswith("s")]
     rows = [Row(front, gap=70, overflow="wrap"), Row(servers, gap=8, overflow="wrap")]
     return Column(rows, gap=36)
+
+
+def picture(trace: Trace, time: float) -> Figure:
+    """Draw a run with the gateway g1 as it was at ``time``, in seconds."""
+    moment = Moment.at(trace, time)
+    states = [f"{name} {state}" for name, state in moment["g1"].breakers.items()]
+    return Figure(
+        draw_shop(moment),
+        alt=f"The gateway's breakers: {', '.join(states)}.",
+        caption=f"The gateway and its breakers at {time:g} s.",
+    )
 
 
 def http_only(message: object) -> str | None:
