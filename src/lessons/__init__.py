@@ -25,4 +25,4 @@ The book itself:
 """
 
 #: The version of the book and of this package.
-__version__ = "1.1.0"
+__version__ = "1.2.0"
