@@ -6,6 +6,7 @@ import inspect
 from collections.abc import Callable, Iterable, Mapping, Set
 from contextlib import suppress
 from dataclasses import dataclass, field
+from functools import cache
 from typing import TYPE_CHECKING, Any, cast
 
 from lessons.node import encode
@@ -15,6 +16,8 @@ from lessons.sim.latency import latency_from
 
 if TYPE_CHECKING:
     from lessons.sim.nemesis import FaultOrigin
+
+_signature = cache(inspect.signature)  # A sweep plans thousands of faults.
 
 
 @dataclass(frozen=True)
@@ -50,7 +53,7 @@ class Action:
                 "groups"
             )
         try:
-            inspect.signature(getattr(Faults, self.name)).bind(
+            _signature(getattr(Faults, self.name)).bind(
                 None, *self._groups(), **self._keyword_args()
             )
         except TypeError as error:
@@ -165,9 +168,7 @@ class Planner:
         def plan(*args: Any, **kwargs: Any) -> None:
             given: dict[str, Any] = kwargs
             if method is not None:
-                given = dict(
-                    inspect.signature(method).bind(None, *args, **kwargs).arguments
-                )
+                given = dict(_signature(method).bind(None, *args, **kwargs).arguments)
                 given.pop("self")
             self._record(name, {name: _plain(value) for name, value in given.items()})
 

@@ -94,12 +94,16 @@ class Decoder:
 
         Each send has its scheduled time of arrival, because its fate is not yet known.
         """
-        known = len(self.events)
-        slots = iter(record[self._decoded :])
+        added = record[self._decoded :]
         self._decoded = len(record)
+        return list(self.stream(added))
+
+    def stream(self, record: Sequence[Any]) -> Iterator[TraceEvent]:
+        """Decode events on demand. Sends have their scheduled time of arrival."""
+        slots = iter(record)
         for first in slots:
-            self.events.append(self._event(first, slots))
-        return self.events[known:]
+            self.events.append(event := self._event(first, slots))
+            yield event
 
     def decode(self, record: Sequence[Any]) -> tuple[TraceEvent, ...]:
         """Return the events of ``record`` in order."""

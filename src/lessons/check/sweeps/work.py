@@ -5,11 +5,18 @@ A system that refuses every request violates no safety property.
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from dataclasses import dataclass
 
 from lessons.sim import Simulation
 from lessons.sim.state import NotChecked
-from lessons.trace import Changed, Delivered, Invoked, Returned, Sent
+from lessons.trace import Changed, Delivered, Invoked, Returned, Sent, TraceEvent
+from lessons.trace.decode import Decoder
+
+
+def _events(sim: Simulation) -> Iterator[TraceEvent]:
+    """Work usually begins early in a run, so avoid decoding the whole trace."""
+    return Decoder().stream(sim.world.kernel.log)
 
 
 @dataclass(frozen=True)
@@ -24,12 +31,13 @@ class Succeeds:
 
     def __call__(self, sim: Simulation) -> str | None:
         """Return a description of the failure, or None."""
-        trace = sim.trace
-        begun = {each.op for each in trace.only(Invoked) if each.name == self.operation}
-        if any(
-            each.op in begun and each.outcome == "ok" for each in trace.only(Returned)
-        ):
-            return None
+        begun = set()
+        for event in _events(sim):
+            match event:
+                case Invoked(name=self.operation):
+                    begun.add(event.op)
+                case Returned(outcome="ok") if event.op in begun:
+                    return None
         return f"no {self.operation} operation succeeds"
 
 
@@ -46,8 +54,8 @@ class Changes:
     def __call__(self, sim: Simulation) -> str | None:
         """Return a description of the failure, or None."""
         initial: dict[str, object] = {}
-        for event in sim.trace.only(Changed):
-            if self.field in event.after:
+        for event in _events(sim):
+            if isinstance(event, Changed) and self.field in event.after:
                 value = event.after[self.field]
                 if initial.setdefault(event.node, value) != value:
                     return None
@@ -66,7 +74,8 @@ class Delivers:
 
     def __call__(self, sim: Simulation) -> str | None:
         """Return a description of the failure, or None."""
-        received = {type(each.message).__name__ for each in sim.trace.only(Delivered)}
+        deliveries = (each for each in _events(sim) if isinstance(each, Delivered))
+        received = (type(each.message).__name__ for each in deliveries)
         return None if self.message in received else f"no {self.message} is delivered"
 
 
