@@ -2,9 +2,12 @@
 
 from __future__ import annotations
 
+from importlib import import_module
+
 import pytest
 
 from lessons.check import sweep
+from lessons.classroom import check_edit
 from lessons.minimal.data_sync import Changes, GetChanges, Replica
 from lessons.replication.data_sync.study.checks import naive
 from lessons.replication.data_sync.study.checks.scenarios import SWEEPS
@@ -14,6 +17,7 @@ from lessons.replication.data_sync.study.minimal_scenarios import (
     devices,
 )
 from lessons.sim import Simulation, script
+from tests.edits import edited
 
 
 def after_conflict(steps: str, design: type[Replica] = Replica) -> Simulation:
@@ -82,3 +86,14 @@ def test_a_feed_that_omits_records_violates_an_invariant() -> None:
 
 def test_the_invariants_hold_under_random_faults() -> None:
     assert not sweep(SWEEPS["minimal"], range(20)).failures
+
+
+@pytest.mark.extended
+def test_a_failing_random_run_is_drawn_with_records_and_checkpoints() -> None:
+    with edited("data_sync", "Replica", "> request.since", "> request.since + 1"):
+        view = import_module("lessons.replication.data_sync.study.minimal_view")
+        report = check_edit("data_sync", **view.TIMELINE_VIEW)
+        html = report.html()
+    assert report.outcome == "violated", report
+    assert "cannot draw" not in html
+    assert "up to #" in html

@@ -25,7 +25,7 @@ from lessons.viz.draw import (
 
 def text(version: Version) -> str:
     """Return a version's value, or a word for a tombstone."""
-    return "tombstone" if version.value is None else version.value
+    return "tombstone" if version.value is None else version.value or "“”"
 
 
 def card_box(card: Card, source: Card | None, failure: str) -> Box:
@@ -56,15 +56,41 @@ def card_box(card: Card, source: Card | None, failure: str) -> Box:
     return Box("", Responsive(wide, Column(content, gap=2)), key=f"at {card.time}")
 
 
+def draw_records(moment: Moment) -> Content:
+    """Draw the records that each device holds, and its place in the others' feeds."""
+    boxes = []
+    for node in moment.servers:
+        lines: list[Content] = []
+        for key, entry in sorted(node.fields.get("entries", {}).items()):
+            chips = [
+                Chip(text(version), tone="muted" if version.value is None else None)
+                for version in entry.record.siblings
+            ]
+            lines.append(Row([Text(f"#{entry.sequence} {key}"), *chips], gap=6))
+        if not lines:
+            lines.append(Text("no records", tone="muted"))
+        for peer, sequence in sorted(node.fields.get("checkpoints", {}).items()):
+            lines.append(Text(f"pulled {peer} up to #{sequence}", tone="muted"))
+        boxes.append(Box(node.name.title(), Column(lines, gap=4), node=node.name))
+    return Row(boxes)
+
+
 def draw_timelines(moment: Moment) -> Content:
-    """Draw a column for each device, and a row for each edit or pull."""
+    """Draw a column for each device, and a row for each edit or pull.
+
+    Random runs have several keys and overlapping pulls, so their devices keep no cards.
+    Draw their current records instead.
+    """
+    if any(node.fields and "cards" not in node.fields for node in moment.servers):
+        return draw_records(moment)
     cards = {node.name: node.fields.get("cards", ()) for node in moment.servers}
     steps = [(card, name) for name in cards for card in cards[name]]
     steps.sort(key=lambda step: step[0].time)
     failures = {}
-    if moment.violates("NoLostEdits"):
-        failures[cards[steps[-1][1]][-2].time] = "lost"
-    elif moment.violation:
+    if steps and moment.violates("NoLostEdits"):
+        _, device = steps[-1]
+        failures = {card.time: "lost" for card in cards[device][-2:-1]}
+    elif steps and moment.violation:
         failures[steps[-1][0].time] = "resurrected"
     rows: list[list[Content]] = [[Box(name.title(), node=name) for name in cards]]
     arrows = []
