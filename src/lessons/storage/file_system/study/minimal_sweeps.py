@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import replace
+from functools import partial
 from itertools import cycle, permutations
 from random import Random
 from string import ascii_lowercase
@@ -14,7 +15,16 @@ from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.phases import plan_phases
 from lessons.minimal.file_system import Chunk, FileClient
 from lessons.node import message
-from lessons.sim import DiskModel, Link, LogNormal, Network, Simulation, Uniform, script
+from lessons.sim import (
+    DiskModel,
+    Link,
+    LogNormal,
+    Network,
+    Simulation,
+    State,
+    Uniform,
+    script,
+)
 from lessons.storage.file_system.study.minimal_scenarios import (
     INVARIANTS,
     SERVERS,
@@ -102,13 +112,37 @@ def failing_replicas(seed: int) -> Simulation:
     return sim
 
 
-def lossy_pipeline(seed: int) -> Simulation:
-    """No node fails, but any step of a write may be lost between the chunkservers."""
+@invariant("A server that the master lists for a chunk never holds a stale replica.")
+def ListedReplicasAreCurrent(state: State) -> str | None:
+    """Report the first such replica. Clients would notice only when none is left."""
+    for master in state.watching("chunks"):
+        for name, chunk in master.chunks.items():
+            for server in state.watching("replicas"):
+                replica = server.replicas.get(chunk.handle)
+                is_stale = replica and replica.version < chunk.version
+                if is_stale and server.name in chunk.servers:
+                    return (
+                        f"the master lists {server.name} for version {chunk.version} "
+                        f"of {name}, but {server.name} has version {replica.version}"
+                    )
+    return None
+
+
+def lossy_pipeline(seed: int, late_master: bool = False) -> Simulation:
+    """No node fails, but any step of a write may be lost between the chunkservers.
+
+    With ``late_master``, the master's messages to them may also arrive long after it
+    has timed out. Fewer writes then complete, so both kinds of run are needed.
+    """
     rng = Random(seed)
     servers = SERVERS[: rng.choice((2, 3))]
     lossy = replace(NETWORKS[0], loss=rng.uniform(0.05, 0.3))
-    network = Network(NETWORKS[0], dict.fromkeys(permutations(servers, 2), lossy))
-    sim = Simulation(seed, network=network, invariants=INVARIANTS)
+    links = dict.fromkeys(permutations(servers, 2), lossy)
+    if late_master:
+        erratic = Link(LogNormal(0.01, rng.uniform(1.5, 3.0)))
+        links |= {("master", name): erratic for name in servers}
+    invariants = (*INVARIANTS, ListedReplicasAreCurrent)
+    sim = Simulation(seed, network=Network(NETWORKS[0], links), invariants=invariants)
     sim.add("master", WatchedMaster, servers=servers)
     sim.add(servers, WatchedServer)
     for name, share in (("alice", 0.6), ("bob", 0.0)):
@@ -199,6 +233,12 @@ def OperationsComplete(sim: Simulation) -> list[str]:
 RACE_SWEEP = Sweep(race, 1.5, (AcknowledgedWritesSurvive, OperationsComplete))
 LOSS_SWEEP = Sweep(
     lossy_pipeline, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)
+)
+# The delays never end, so these runs are judged only for safety.
+DELAY_SWEEP = Sweep(
+    partial(lossy_pipeline, late_master=True),
+    PHASES_END + 0.2,
+    AcknowledgedWritesSurvive,
 )
 PHASES_SWEEP = Sweep(
     failing_replicas, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)

@@ -72,7 +72,7 @@ OPERATORS: dict[str, tuple[int, Callable[..., Any]]] = {
     "*": (7, operator.mul),
 }
 NUMBERS = (None, 0, 1, 2)
-STRINGS = (None, "p", "p q")
+STRINGS = (None, "", "p", "p q")
 
 
 def _column(name: str) -> Term:

@@ -198,6 +198,7 @@ SWEEPS = {
     "minimal_races": minimal_sweeps.RACE_SWEEP,
     "minimal_phases": minimal_sweeps.PHASES_SWEEP,
     "minimal_losses": minimal_sweeps.LOSS_SWEEP,
+    "minimal_delays": minimal_sweeps.DELAY_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),
@@ -212,5 +213,6 @@ LISTING_SWEEPS = {
     "minimal_races": 11,
     "minimal_phases": 56,
     "minimal_losses": 10,
-    "minimal": 16,
+    "minimal_delays": 5,
+    "minimal": 14,
 }
