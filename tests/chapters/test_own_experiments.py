@@ -104,6 +104,7 @@ def test_an_invariant_that_sees_nothing_names_the_class_to_use(
         ("locks", {"4.0": "0.3"}, "LEASE_VIEW", "Alice: working from"),
         ("failure_detection", {}, "TABLES_VIEW", "dead #1"),
         ("gateway", {"range(150)": "range(30)"}, "VIEW", "s1: open"),
+        ("byzantine", {"n = 4": "n = 5", "f = 1": "f = 0"}, "VIEW", "Replica r4"),
     ],
 )
 def test_the_picture_shows_the_experiment(

@@ -17,6 +17,7 @@ from lessons.agreement.multi_region.study.datacenters import PLACES, globe, roun
 from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal.multi_region import (
     START,
+    TIMEOUT,
     Entry,
     HistoryLost,
     LeaseServer,
@@ -359,4 +360,33 @@ def wrong_clocks(seed: int, design: type[Region] = Region) -> Simulation:
     for split in sim.planned:
         if split.name == "bridge" and rng.random() < 0.3:
             sim.at(split.at).ask("carol", "import", [rng.randint(4, 12)])
+    return sim
+
+
+@invariant("A region that has been fenced never returns to an older epoch.")
+class EpochsNeverDecrease:
+    """Otherwise, it would again acknowledge the writes of a deposed primary."""
+
+    def __init__(self) -> None:
+        self.highest: dict[str, int] = {}
+
+    def __call__(self, state: State) -> str | None:
+        for region in state.watching("log"):
+            before = self.highest.get(region.name, 0)
+            if region.epoch < before:
+                return f"{region.name} goes back from epoch {before} to {region.epoch}"
+            self.highest[region.name] = region.epoch
+        return None
+
+
+def rival_takeovers(seed: int, design: type[Region] = Region) -> Simulation:
+    """Let leases expire within a round trip, so that takeovers overlap."""
+    rng = Random(seed)
+    regions = tuple(PLACES)[: rng.randint(3, 5)]
+    network = Link(Uniform(0.0, TIMEOUT / 2))
+    sim = Simulation(seed, network=network, invariants=[EpochsNeverDecrease])
+    watched = with_mixin(design, WatchedRegion)
+    sim.add(regions, watched, regions=regions, sync_replicas=rng.randrange(2), lease=4)
+    sim.add("leases", ExpiringLeases, lease=4)
+    sim.at(0).drift_clock("leases", log_uniform(rng, 30.0, 300.0))
     return sim

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
+from math import inf
 from typing import Any
 
 from lessons.minimal import service_registry as minimal
@@ -51,6 +52,15 @@ class WatchedRegistry(minimal.Registry):
 
 class Registry(WatchedRegistry, minimal.SelfPreservingRegistry):
     """The self-preserving registry, with the same fields."""
+
+    mass_expiry_seen = -inf  # When we last found too many expired leases to evict.
+
+    def evict_expired(self) -> None:
+        cutoff = self.monotonic - minimal.TTL
+        expired = sum(time < cutoff for time in self.renewed_at.values())
+        if not minimal.within_threshold(len(self.renewed_at), expired):
+            self.mass_expiry_seen = self.monotonic
+        super().evict_expired()
 
 
 class Shop(minimal.Instance):

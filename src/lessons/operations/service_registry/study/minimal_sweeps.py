@@ -26,6 +26,8 @@ from lessons.sim.world import World
 #: How many times longer we wait for progress, if the listing's timers are lengthened.
 SLOWNESS = min(10, max(1, TTL / 30, HEARTBEAT_INTERVAL / 10, LONG_POLL / 10))
 LOSSY = Link(Uniform(0.005, 0.05), loss=0.02, duplicate=0.05)
+#: The listing waits for a TTL, but we insist only on the time for one heartbeat.
+MIN_GRACE = min(TTL, HEARTBEAT_INTERVAL)
 
 
 @invariant("A restart of the registry does not empty a cache.")
@@ -51,6 +53,55 @@ class CacheNeverEmpty(invariants.CacheNeverEmpty):
 
 
 GUARANTEES = (invariants.NoEarlyEviction, invariants.WatchHasNoGaps, CacheNeverEmpty)
+
+
+@invariant("After self-preservation, every instance has time to renew its lease.")
+class TimeToRenew(invariants.EvictionInvariant):
+    """When a partition heals, the heartbeats arrive one at a time."""
+
+    def check(
+        self, registry: Any, evicted: list[str], before: tuple[str, ...]
+    ) -> str | None:
+        waited = registry.monotonic - registry.mass_expiry_seen
+        if waited < MIN_GRACE:
+            return (
+                f"{registry.name} evicts {evicted[0]} only {waited:.1f} s after it "
+                "found too many leases expired"
+            )
+        return None
+
+
+@invariant("A cache gives its instances time to register with a restarted registry.")
+class TimeToRegister:
+    """Use it only in runs with one gateway, which does not restart."""
+
+    def __init__(self, world: World) -> None:
+        self.world = world
+        self.ever_listed: dict[int, set[str]] = {}  # By log id.
+        self.log = 0
+        self.cached: set[str] = set()
+        self.awaited: set[str] = set()  # Cached from the previous log.
+        self.deadline = 0.0
+        self.last_checked = 0.0
+
+    def __call__(self, state: State) -> str | None:
+        for each in state.watching("mode"):
+            registry: Any = invariants.running(self.world, each.name)
+            self.ever_listed.setdefault(registry.log, set()).update(each.listed)
+        for each in state.watching("lost"):
+            gateway: Any = invariants.running(self.world, each.name)
+            if gateway.log != self.log:
+                self.log = gateway.log
+                self.awaited = self.cached
+                # The log id is not watched, so it may have changed some time ago.
+                self.deadline = self.last_checked + MIN_GRACE
+            self.last_checked = gateway.monotonic
+            self.cached = set(gateway.instances)
+            if gateway.monotonic < self.deadline:
+                self.awaited -= self.ever_listed.get(self.log, set())
+                if dropped := self.awaited.difference(each.listed):
+                    return f"{each.name} drops {min(dropped)} before it can register"
+        return None
 
 
 @invariant("A watch gets every change after its revision, or else a snapshot.")
@@ -85,7 +136,7 @@ def random_faults(seed: int) -> Simulation:
     """A few instances and a self-preserving registry suffer faults for 60 s."""
     rng = Random(seed)
     size = rng.choice((3, 4, 4, 5, 8))
-    rules = (*GUARANTEES, invariants.EvictionsAreBounded)
+    rules = (*GUARANTEES, invariants.EvictionsAreBounded, TimeToRenew)
     sim = cluster(
         Registry, size, seed=seed, pause=200.0, network=LOSSY, invariants=rules
     )
@@ -105,8 +156,9 @@ def churn(seed: int) -> Simulation:
     With an odd seed, the registry restarts repeatedly while heartbeats are being lost.
     """
     rng = Random(seed)
+    rules = (*GUARANTEES, TimeToRegister)
     sim = cluster(
-        WatchedRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=GUARANTEES
+        WatchedRegistry, seed=seed, pause=200.0, network=LOSSY, invariants=rules
     )
     crashed, _, *unsteady = rng.sample(shops(6), 6)
     last_start = rng.uniform(10, 55)

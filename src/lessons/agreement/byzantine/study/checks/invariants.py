@@ -9,6 +9,7 @@ from lessons.minimal.byzantine import (
     NULL,
     Commit,
     Keys,
+    NewView,
     Prepare,
     Request,
     Signed,
@@ -126,6 +127,20 @@ def VotesAreBinding(sim: Simulation) -> Iterator[str]:
                     f"{vote.signer} sends a Commit for “{vote.request.operation}” in "
                     f"view {vote.view}, which its report for view {report.view} omits"
                 )
+
+
+@invariant("A correct replica votes only in a view that has begun.")
+def VotesFollowNewView(sim: Simulation) -> Iterator[str]:
+    """An earlier vote would bypass the reports, on which Theorem 4 depends."""
+    correct = {node.name for node in sim.state.values() if "log" in node}
+    begun = {0}
+    for event in sim.trace.only(Sent):
+        match event.message:
+            case NewView(view=view):
+                begun.add(view)
+            case Prepare(view=view) if event.node in correct and view not in begun:
+                yield f"{event.node} votes in view {view} before any NewView for it"
+                return
 
 
 @invariant("A request is executed only once no view change can replace it.")

@@ -1,6 +1,7 @@
 """Scripted attacks, and random runs in which one replica has a twin."""
 
 from collections.abc import Mapping
+from dataclasses import replace
 from itertools import cycle, permutations
 from random import Random
 from typing import cast
@@ -14,6 +15,7 @@ from lessons.agreement.byzantine.study.checks.invariants import (
     LedgersMatchReceipts,
     Progress,
     VotesAreBinding,
+    VotesFollowNewView,
 )
 from lessons.agreement.byzantine.study.checks.naive import IgnoresCertificates
 from lessons.agreement.byzantine.study.checks.nodes import (
@@ -30,7 +32,16 @@ from lessons.agreement.byzantine.study.checks.nodes import (
     Writer,
 )
 from lessons.check import Changes, Sweep, input_sweep, invariant, with_mixin
-from lessons.minimal.byzantine import Keys, NewView, Replica, ViewChange
+from lessons.minimal.byzantine import (
+    Certificate,
+    Keys,
+    NewView,
+    Prepare,
+    PrePrepare,
+    Replica,
+    Request,
+    ViewChange,
+)
 from lessons.sim import Constant, Exponential, Link, Nemesis, Simulation, Uniform
 
 Design = type[Replica]
@@ -314,7 +325,53 @@ def PrimaryBeginsView(rng: Random) -> str | None:
     return None
 
 
-PREMISES = (VotesAreBinding, CommitsAreSafe)
+def certificate(leader: str, view: int, request: Request) -> Certificate:
+    """Return a certificate for slot 0 that all four replicas have signed."""
+    vote = Prepare(view, 0, request)
+    votes = tuple(Keys(name).sign(vote) for name in names(4) if name != leader)
+    return Certificate(Keys(leader).sign(PrePrepare(view, 0, request)), votes)
+
+
+@invariant("Only votes that match a certificate's proposal count towards it.")
+def CertificatesMatch(rng: Random) -> str | None:
+    """Try to outrank a genuine certificate, with votes that differ in one field."""
+    sim = cluster()
+    sim.run(0.01)
+    primary = cast(Replica, sim.node("r0")).primary
+    old, prepared, claimed = sorted(rng.sample(range(8), 3))
+    view = claimed + 4  # The same faulty replica leads both views.
+    forger = primary(view)
+    right, wrong = rng.sample(list(PAYMENTS.values()), 2)
+    field, vote = rng.choice(
+        [
+            ("view", Prepare(old, 0, wrong)),
+            ("slot", Prepare(claimed, 1, wrong)),
+            ("request", Prepare(claimed, 0, right)),
+        ]
+    )
+    backups = rng.sample([name for name in names(4) if name != forger], 3)
+    votes = tuple(
+        Keys(name).sign(vote) for name in backups if name != primary(vote.view)
+    )
+    forged = replace(certificate(forger, claimed, wrong), prepares=votes)
+    held = dict.fromkeys(backups[:2], certificate(primary(prepared), prepared, right))
+    held[forger] = forged
+    reports = tuple(Keys(name).sign(ViewChange(view, (held[name],))) for name in held)
+    proposal = Keys(forger).sign(PrePrepare(view, 0, wrong))
+    offer = Keys(forger).sign(NewView(view, reports, (proposal,)))
+    victim = backups[-1]
+    node = sim.node(forger)
+    node.after(0.0, node.send, victim, offer)
+    sim.run(0.025)
+    if (victim, wrong.operation) in sim.state[victim].received:
+        return (
+            f"{victim} accepts “{wrong.operation}” in place of the prepared "
+            f"“{right.operation}”, on the evidence of votes for another {field}"
+        )
+    return None
+
+
+PREMISES = (VotesAreBinding, CommitsAreSafe, VotesFollowNewView)
 SWEEPS = {
     "minimal": Sweep(slow_network, 120.0, (*PREMISES, Progress), asynchronous=True),
     "ledger": Sweep(
@@ -332,7 +389,7 @@ SWEEPS = {
     "camps": Sweep(two_camps, until=0.1, work=Changes("received")),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
     "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
-    "offers": input_sweep(PrimaryBeginsView),
+    "offers": input_sweep(PrimaryBeginsView, CertificatesMatch),
 }
 LISTING_SWEEPS = {
     "camps": 10,
@@ -341,5 +398,5 @@ LISTING_SWEEPS = {
     "lies": 25,
     "partitions": 15,
     "views": 35,
-    "offers": 3,
+    "offers": 12,
 }

@@ -31,7 +31,7 @@ from lessons.agreement.multi_region.study.checks.workload import (
 from lessons.agreement.multi_region.study.datacenters import globe
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Succeeds, Sweep, variant, with_mixin
+from lessons.check import Changes, Succeeds, Sweep, variant, with_mixin
 from lessons.sim import DiskModel, Link, Nemesis, Simulation, Uniform, script
 
 REGIONS = ("east", "west", "europe")
@@ -271,5 +271,6 @@ SWEEPS = {
         minimal_scenarios.SESSION_CHECKS,
         work=Succeeds("write"),
     ),
+    "takeovers": Sweep(minimal_scenarios.rival_takeovers, 4.0, work=Changes("epoch")),
 }
-LISTING_SWEEPS = {"minimal": 12, "failovers": 18, "wrong_clocks": 15}
+LISTING_SWEEPS = {"minimal": 12, "failovers": 18, "wrong_clocks": 15, "takeovers": 8}
