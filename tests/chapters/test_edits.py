@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import pkgutil
 import re
+from collections import Counter
 from functools import partial
 from importlib import import_module
 from pathlib import Path
@@ -24,6 +25,7 @@ from lessons.check import sweep
 from lessons.check.sweeps import Case
 from lessons.check.sweeps.verdict import judge
 from lessons.classroom import EditReport
+from lessons.classroom.edit_search import MAX_SETBACKS, Search
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
 from tests.edits import edited, report_on, sources
@@ -143,3 +145,19 @@ def test_a_handler_that_its_observer_cannot_await_is_not_blamed() -> None:
     report = report_on("sketches", "Aggregator.on_report", "def ", "async def ")
     assert report.outcome == "untested", report
     assert "super().on_report(" in report.text() and "plain `def`" in report.text()
+
+
+@pytest.mark.extended
+def test_a_scripted_case_that_hides_its_run_gives_way_to_a_sweep() -> None:
+    report = report_on("graph_database", "PageRank.combine", "fsum(", "max(")
+    assert report.name == "RanksSumToOne" and report.failing_run and report.explanation
+
+
+@pytest.mark.extended
+def test_long_stalls_end_a_sweep_early() -> None:
+    leased = 'task.state in ("scheduled", "leased")'
+    with edited("delayed_tasks", "QueueServer", leased, 'task.state == "scheduled"'):
+        search = Search("operations/delayed_tasks", 1, tell=lambda progress: None)
+        search.run()
+    stalls = Counter(each.sweep for each in search.problems if each.sweep)
+    assert 0 < max(stalls.values()) < MAX_SETBACKS

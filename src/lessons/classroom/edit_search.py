@@ -41,6 +41,7 @@ Trial = tuple[str, str, Case | Counterexample]  # After its sweep and its origin
 
 EVENT_LIMIT = 50_000  # Of one run, because an edit can cause a storm of messages.
 MAX_SETBACKS = 5  # Stalls or errors, which are slow, after which a sweep is abandoned.
+SETBACK_EVENTS = 4_000  # A stall counts again for each multiple of this in its run.
 SHORT_RUN = 500  # Events.
 FURTHER_RUNS = 20  # In which to look for a short run with the same violation.
 SHRINKING_RUNS = 60  # Of a short run. A longer one gets proportionally fewer.
@@ -68,6 +69,8 @@ class Problem:
         case: The case to shrink, if there is one.
         trial: The case or the counterexample in which it occurred.
         replay: The shrunk case, if the book's code passes it.
+        setbacks: How much it counts towards ``MAX_SETBACKS``.
+        hides_run: Whether the check made a run of its own, which we cannot replay.
     """
 
     outcome: Outcome
@@ -80,6 +83,8 @@ class Problem:
     case: Case | None = None
     trial: Case | Counterexample | None = None
     replay: Replay | None = None
+    setbacks: int = 1
+    hides_run: bool = False
 
     @property
     def events(self) -> int:
@@ -131,6 +136,8 @@ class Search:
         for number, (sweep, origin, trial) in enumerate(trials, 1):
             if setbacks[sweep or origin] >= MAX_SETBACKS * self.effort:
                 continue
+            if setbacks[sweep] and isinstance(trial, Case) and trial.has_heavy_tails:
+                continue  # A stall would be just as slow there, but would not count.
             self.tell(f"Run {number} of {len(trials)}")
             problem = self._try(sweep, origin, trial)
             if problem is None:
@@ -142,7 +149,7 @@ class Search:
             if problem.outcome == "violated":
                 problem = self._shortened(problem, trials[number:][:FURTHER_RUNS])
             self.problems.append(problem)
-            setbacks[sweep or origin] += 1
+            setbacks[sweep or origin] += problem.setbacks
             if problem.outcome == "violated" or problem.name == "EndlessRun":
                 return
 
@@ -204,14 +211,14 @@ class Search:
         )
 
     def _shortened(self, best: Problem, further: list[Trial]) -> Problem:
-        """Shrink a violation. If its run is long, first look for a shorter one."""
+        """Shrink a violation. If its run is long or hidden, first look for another."""
         self.tell("Found a violation, and shortening its run")
         for trial in further:
-            if best.events <= SHORT_RUN:
+            if best.events <= SHORT_RUN and not best.hides_run:
                 break
             other = self._try(*trial)
             if other and other.case and other.name == best.name:
-                best = min(best, other, key=lambda each: each.events)
+                best = min(best, other, key=lambda each: (each.hides_run, each.events))
         if best.case is None:
             return best
         runs = ceil(SHRINKING_RUNS * SHORT_RUN / max(best.events, SHORT_RUN))
@@ -264,7 +271,10 @@ class Search:
             return None
         reason = failure.reason
         if isinstance(case.check, PropertyCheck):
-            inputs = ", ".join(map(repr, case.check.case(case.correct)))
+            arguments = case.check.case(case.correct)
+            if any(isinstance(each, Simulation) for each in arguments):
+                return replace(_violation(failure.name, reason, None), hides_run=True)
+            inputs = ", ".join(map(repr, arguments))
             if len(inputs) <= MAX_INPUT and "<" not in inputs:  # As in "<object ...>".
                 reason += f", for the input `{inputs}`"
         return _violation(failure.name, reason, failure.trace)
@@ -354,4 +364,5 @@ def _stall(finding: Finding, expected: str, reason: str) -> Problem:
         f"This {when if finding.time else 'did not happen'}: “{expected}” "
         f"Instead, {reason.removesuffix('.')}."
     )
-    return Problem("stalled", finding.name, sentence)
+    setbacks = 1 + finding.events // SETBACK_EVENTS
+    return Problem("stalled", finding.name, sentence, setbacks=setbacks)
