@@ -77,29 +77,12 @@ class RecordingTracer(minimal.Tracer):
         return finished
 
 
-class WatchedService(minimal.Service):
-    """Shows its spans and counters. With ``mail``, orders also sends an email."""
+class ShopService(minimal.Service):
+    """The application. With ``mail``, orders also sends an email."""
 
-    watched = ("bars", "sent", "dropped")
-    bars: tuple[SpanBar, ...] = ()
-
-    def __init__(self, tracer: type[minimal.Tracer], mail: bool, **rest: Any) -> None:
+    def __init__(self, mail: bool, **rest: Any) -> None:
         super().__init__(**rest)
-        self.tracer_class = with_mixin(tracer, RecordingTracer)
         self.mail = mail
-        self.by_id: dict[int, SpanBar] = {}
-        self.ended: list[minimal.Context] = []
-        self.outcomes: list[tuple[minimal.Span, bool]] = []
-
-    @property
-    def sent(self) -> int:
-        """The number of spans that the collector has acknowledged."""
-        return self.exporter.sent
-
-    @property
-    def dropped(self) -> int:
-        """The number of spans that did not fit in the buffer."""
-        return self.exporter.dropped
 
     async def handle(self, order: minimal.Order) -> bool:
         """Do the work. An email takes 3.5 s, and orders does not wait for it."""
@@ -114,6 +97,30 @@ class WatchedService(minimal.Service):
         """Call the mail service in the background."""
         with suppress(TimedOut):
             await self.call(MAIL, order, timeout=5.0)
+
+
+class WatchedService(ShopService):
+    """Shows its spans and counters."""
+
+    watched = ("bars", "sent", "dropped")
+    bars: tuple[SpanBar, ...] = ()
+
+    def __init__(self, tracer: type[minimal.Tracer], **rest: Any) -> None:
+        super().__init__(**rest)
+        self.tracer_class = with_mixin(tracer, RecordingTracer)
+        self.by_id: dict[int, SpanBar] = {}
+        self.ended: list[minimal.Context] = []
+        self.outcomes: list[tuple[minimal.Span, bool]] = []
+
+    @property
+    def sent(self) -> int:
+        """The number of spans that the collector has acknowledged."""
+        return self.exporter.sent
+
+    @property
+    def dropped(self) -> int:
+        """The number of spans that did not fit in the buffer."""
+        return self.exporter.dropped
 
 
 class WatchedCollector(minimal.Collector):
