@@ -9,7 +9,7 @@ from itertools import cycle, permutations
 from random import Random
 from string import ascii_lowercase
 
-from lessons.check import Sweep, invariant
+from lessons.check import Delivers, Sweep, invariant
 from lessons.check.observing import visible_writes
 from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.phases import plan_phases
@@ -239,6 +239,7 @@ DELAY_SWEEP = Sweep(
     partial(lossy_pipeline, late_master=True),
     PHASES_END + 0.2,
     AcknowledgedWritesSurvive,
+    work=Delivers("Apply"),
 )
 PHASES_SWEEP = Sweep(
     failing_replicas, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)
