@@ -5,8 +5,8 @@ from typing import Any
 
 from lessons.minimal.byzantine import PrePrepare, Request, Vote
 from lessons.sim import Simulation
-from lessons.trace import Changed, Fired
-from lessons.viz import Style, Table, table
+from lessons.trace import Changed, Fired, Trace
+from lessons.viz import Mark, Style, Table, table
 from lessons.viz.draw import (
     Arrow,
     Box,
@@ -126,6 +126,16 @@ def narrate(event: object) -> str:
         case Changed():
             return "waits for a proposal"
     return ""
+
+
+def milestones(trace: Trace) -> list[Mark]:
+    """Mark each event at which a replica prepares or executes, and the run's end."""
+    marks = [
+        Mark(event.index, f"{event.node} {narrate(event)}.")
+        for event in trace.only(Changed)
+        if event.after.get("certified") or event.after.get("log")
+    ]
+    return [Mark(0, "The run starts."), *marks, Mark(len(trace) - 1, "The run ends.")]
 
 
 def outcome(sim: Simulation, caption: str) -> Table:
