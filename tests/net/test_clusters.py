@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import gc
 import json
 import os
 import re
@@ -142,6 +143,28 @@ def test_the_clients_operations_succeed_and_every_node_survives(
     asyncio.run(run())
     recorder.close()
     assert failed_operations(read_trace(made.path / RECORDS, values), "ann") == []
+
+
+def test_an_operation_that_fails_as_it_is_cancelled_logs_no_traceback(
+    tmp_path: Path, caplog: pytest.LogCaptureFixture
+) -> None:
+    made = folder(tmp_path, "simulation")
+
+    async def run() -> None:
+        async with hosted(made), connect_async(made.path, timeout=60.0) as cluster:
+
+            async def fail() -> None:
+                await cluster.node.sleep(0.01)
+                call.cancel()
+                raise ValueError("too late")
+
+            call = asyncio.create_task(cluster.run(fail()))
+            with pytest.raises(asyncio.CancelledError):
+                await call
+
+    asyncio.run(run())
+    gc.collect()
+    assert "too late" not in caplog.text
 
 
 def test_a_client_that_fails_exits_with_an_error(

@@ -71,6 +71,8 @@ class AsyncConnection(Generic[N]):
             UnknownNode: If the operation sends to a name that is not a server's.
         """
         outcome: asyncio.Future[T] = asyncio.get_running_loop().create_future()
+        # If we are cancelled just as it fails, asyncio would log the unread error.
+        outcome.add_done_callback(asyncio.Future.exception)
 
         async def report() -> None:
             try:
