@@ -21,6 +21,7 @@ HEADER = 56  # The height of the theme's header, in pixels.
 MAX_SCREENS = 48
 SAMPLE = 12 if LONG else 4  # How many to check among pages that share a layout.
 CHAPTER, SOURCE = "notebooks/", "_modules/"
+SERIES = ("book/reference/", "book/problems/", "book/solutions/")
 
 # A page with every kind of problem: a script error, external requests, a line wider
 # than a phone, an unnamed button, four low-contrast texts, and a player that does not
@@ -71,9 +72,10 @@ def test_a_chapter_has_no_problems_and_respects_the_height_limits(
 def test_other_pages_and_a_sample_of_source_pages_have_no_problems(
     visitor: Visitor, site: Path, address: str
 ) -> None:
+    sampled = (SOURCE,) if LONG else (SOURCE, *SERIES)
     names = [
-        name for name in page_files(site) if not name.startswith((CHAPTER, SOURCE))
-    ] + sample(site, SOURCE)
+        name for name in page_files(site) if not name.startswith((CHAPTER, *sampled))
+    ] + [name for folder in sampled for name in sample(site, folder)]
     assert [
         f"{name}: {fault}"
         for name in names

@@ -29,13 +29,14 @@ from lessons.classroom.edit_search import MAX_SETBACKS, Search
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
 from tests.edits import edited, report_on, sources
-from tests.effort import long_only
+from tests.effort import LONG, long_only
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of, tags_of
 
 CHAPTERS = [name for name in chapters() if listing_module(name) != ASSEMBLY]
 STAGES = {each.slug: each.stage for part in read_curriculum() for each in part.chapters}
 CORE = [name for name in CHAPTERS if STAGES[name.partition("/")[2]] != ELECTIVES]
+OTHERS = [name for name in CHAPTERS if name not in CORE]
 
 
 def run_the_cell(chapter: str) -> EditReport:
@@ -69,7 +70,7 @@ def test_the_declared_sweeps_run_the_listing(chapter: str) -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", [name for name in CHAPTERS if name not in CORE])
+@pytest.mark.parametrize("chapter", OTHERS if LONG else OTHERS[::4])
 def test_an_edit_that_changes_nothing_passes(chapter: str) -> None:
     with edited(chapter, "imports", "import ", "import  "):
         report = run_the_cell(chapter)
