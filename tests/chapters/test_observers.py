@@ -22,7 +22,12 @@ from lessons.sim.observers import SET_UP
 from lessons.trace import Sent, Trace
 from tests.effort import LONG
 
-SAMPLE = ("agreement/locks", "agreement/paxos", "replication/cache")
+SAMPLE = (
+    "agreement/locks",
+    "agreement/paxos",
+    "replication/cache",
+    "replication/crdts",
+)
 each_chapter = pytest.mark.parametrize("chapter", chapters() if LONG else SAMPLE)
 
 
@@ -84,9 +89,6 @@ def test_a_subclass_that_replaces_the_handlers_is_still_observed(chapter: str) -
 def test_the_servers_send_and_store_the_same_without_their_wrappers(
     chapter: str,
 ) -> None:
-    if chapter == "replication/crdts":
-        pytest.skip("its observer's record travels inside the replicated state")
-
     def bare(kind: type) -> type:
         if issubclass(kind, Client):  # A watched client is also the workload.
             return kind

@@ -8,6 +8,8 @@ from typing import Any, TypeVar
 
 from lessons.node import Node, deep_copy
 from lessons.sim.event_loop import MESSAGE, SENDER
+from lessons.sim.process import Process
+from lessons.sim.world import World
 from lessons.trace import Operation
 
 T = TypeVar("T")
@@ -26,6 +28,17 @@ def last_observed(node: Node, field: str, default: T) -> T:
         deep_copy(machine.state._fields.get(field, default)) if machine else default
     )
     return value
+
+
+def world_of(node: Node) -> World:
+    """Return a node's simulation, for an observer whose record spans several nodes.
+
+    Raises:
+        TypeError: The node is not running in the simulator.
+    """
+    if not isinstance(node._host, Process):
+        raise TypeError(f"{type(node).__name__} runs only in the simulator")
+    return node._host.machine.world
 
 
 def request_in_hand(node: Node) -> tuple[str, Any]:

@@ -136,7 +136,7 @@ def draw_replicas(moment: Moment) -> Content:
 def label(message: object) -> str:
     """Return the text on a message in flight."""
     if isinstance(message, Gossip):
-        return format_value(message.state.crdt.value)
+        return format_value(message.state.value)
     if isinstance(message, Operation):
         match message.body:
             case ("insert", int(index), str(text)):

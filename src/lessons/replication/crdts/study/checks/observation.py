@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections import Counter
-from dataclasses import replace
+from contextlib import suppress
 from random import Random
 from typing import Any, ClassVar
 
+from lessons.check.observing import world_of
 from lessons.minimal.crdts import (
     GCounter,
     Gossip,
@@ -18,8 +18,9 @@ from lessons.minimal.crdts import (
     Vector,
 )
 from lessons.node import DiskFull, message
-from lessons.replication.crdts.replica import Log, LoggedUpdate
+from lessons.replication.crdts.replica import Log
 from lessons.replication.crdts.study.checks.naive import UnionSet
+from lessons.replication.crdts.study.checks.provenance import Provenance, UnknownUpdates
 from lessons.replication.crdts.study.checks.workload import SetCommands
 
 #: The name of the specification that each type is checked against.
@@ -33,43 +34,10 @@ KIND_OF: dict[type, str] = {
 }
 
 
-def _union(first: Vector, second: Vector) -> Vector:
-    """Combine version vectors without relying on the listing, which is under test."""
-    return dict(sorted((Counter(first) | Counter(second)).items()))
-
-
-@message
-class Tracked:
-    """A CRDT, wrapped with a record of its updates that the CRDT itself never reads.
-
-    Attributes:
-        crdt: The state of a minimal type.
-        seen: How many of each replica's updates it includes.
-        log: The updates of the replica that holds it.
-    """
-
-    crdt: Any
-    seen: Vector
-    log: Log = ()
-
-    @property
-    def value(self) -> Any:
-        """The value of the wrapped state."""
-        return self.crdt.value
-
-    def apply(self, replica: str, name: str, args: tuple[Any, ...]) -> Tracked:
-        """Apply and record the update with this name."""
-        arguments = args if name == "remove" else (replica, *args)
-        crdt = getattr(self.crdt, name)(*arguments)
-        log = (*self.log, LoggedUpdate(name, args, tuple(self.seen.items())))
-        return Tracked(crdt, _union(self.seen, {replica: len(log)}), log)
-
-    def merge(self, other: Tracked) -> Tracked:
-        """Merge the states and the version vectors, and keep the longer log."""
-        seen = _union(self.seen, other.seen)
-        return Tracked(
-            self.crdt.merge(other.crdt), seen, max(self.log, other.log, key=len)
-        )
+def apply_update(crdt: Any, replica: str, name: str, args: tuple[Any, ...]) -> Any:
+    """Return the state of a minimal type after the update with this name."""
+    arguments = args if name == "remove" else (replica, *args)
+    return getattr(crdt, name)(*arguments)
 
 
 @message
@@ -93,17 +61,31 @@ class WatchedReplica(Replica):
         "crdt",
         "last_merge",
     )
-    state: Tracked
     last_merge: MergeRecord | None = None
 
     def __init__(self, initial: Any, **options: float) -> None:
-        super().__init__(Tracked(initial, {}), **options)
+        super().__init__(initial, **options)
         self.of = KIND_OF[type(initial)]
+
+    def start(self) -> None:
+        """Continue the record, and note what each message carries from now on."""
+        self.provenance = Provenance(world_of(self), self.name, self.initial)
+        send = self.send
+
+        def send_and_record(to: str, message: Any, answers: int | None = None) -> int:
+            if isinstance(message, Gossip):
+                with suppress(UnknownUpdates):  # Raised again after the handler.
+                    self.provenance.follow(self.state)
+                self.provenance.sending(message)
+            return send(to, message, answers)
+
+        self.send = send_and_record
+        super().start()
 
     @property
     def crdt(self) -> Any:
-        """The state without its record."""
-        return self.state.crdt
+        """The state, under the name by which the pictures know it."""
+        return self.state
 
     @property
     def value(self) -> Any:
@@ -113,12 +95,12 @@ class WatchedReplica(Replica):
     @property
     def seen(self) -> Vector:
         """How many of each replica's updates the state includes."""
-        return self.state.seen
+        return self.provenance.follow(self.state).seen
 
     @property
     def log(self) -> Log:
         """This replica's own updates."""
-        return self.state.log
+        return self.provenance.follow(self.state).log
 
     def do(self, name: str, args: tuple[Any, ...] = ()) -> int:
         """Apply the update with this name, and return its sequence number.
@@ -128,20 +110,32 @@ class WatchedReplica(Replica):
         """
         if name in ("increment", "decrement") and args[0] < 1:
             raise ValueError(f"amount is {args[0]}: it must be an integer, 1 or more")
-        self.update(lambda state: state.apply(self.name, name, args))
+
+        def change(state: Any) -> Any:
+            self.provenance.follow(self.state)
+            result = apply_update(state, self.name, name, args)
+            self.provenance.updating(name, args, result)
+            return result
+
+        try:
+            self.update(change)
+        except DiskFull:
+            self.provenance.abandon_update()
+            raise
         return len(self.log)
 
     def on_gossip(self, sender: str, gossip: Gossip) -> None:
         """Merge a state, and remember the inputs if anything has changed."""
         before = self.crdt
-        # The sender's log must neither make equal states differ, nor replace ours.
-        gossip = replace(gossip, state=replace(gossip.state, log=self.log))
+        self.provenance.receiving(gossip)
         try:
             super().on_gossip(sender, gossip)
         except DiskFull:  # Nothing has changed, and later gossip repeats the state.
             self.note("cannot save a merge, as its disk is full")
+        self.provenance.follow(self.state)
+        self.provenance.receiving(None)
         if self.crdt != before:
-            self.last_merge = MergeRecord(self.now, sender, before, gossip.state.crdt)
+            self.last_merge = MergeRecord(self.now, sender, before, gossip.state)
 
 
 class Phone(SetCommands, WatchedReplica):

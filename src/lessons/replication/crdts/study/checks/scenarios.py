@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterable, Iterator, Sequence
-from dataclasses import replace
 from functools import partial
 from random import Random
 from typing import Any
 
-from lessons.check import Changes, Sweep, input_sweep, invariant, log_uniform, variant
+from lessons.check import Sweep, input_sweep, invariant, log_uniform, variant
 from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal import crdts as minimal
 from lessons.node import LessonsError, render
@@ -28,7 +27,7 @@ from lessons.replication.crdts.study.checks.observation import (
     BusyReplica,
     Phone,
     ScriptedReplica,
-    Tracked,
+    apply_update,
     random_update,
 )
 from lessons.replication.crdts.study.checks.updates import choose
@@ -363,16 +362,17 @@ def long_offline(seed: int) -> Simulation:
 
 def random_steps(crdt: type, rng: Random) -> Iterator[tuple[Any, Any]]:
     """Update and merge replicas without a network. Yield each old and new state."""
-    states = {name: Tracked(crdt(), {}) for name in random_names(rng)}
+    states = {name: crdt() for name in random_names(rng)}
     choices = rng.randint(1, 3)
     for _ in range(round(log_uniform(rng, 3, 60))):
         name, other = rng.sample(list(states), 2)
         before = states[name]
         if rng.random() < 0.3:
-            states[name] = before.merge(replace(states[other], log=()))
+            states[name] = before.merge(states[other])
         else:
-            states[name] = before.apply(name, *random_update(before.crdt, rng, choices))
-        yield before.crdt, states[name].crdt
+            update = random_update(before, rng, choices)
+            states[name] = apply_update(before, name, *update)
+        yield before, states[name]
 
 
 @invariant("The merge is idempotent, commutative and associative.")
@@ -399,10 +399,21 @@ def EventualConvergence(sim: Simulation) -> str | None:
     finish_plan(sim)
     if eventually(sim, lambda: converged(sim), within=10.0, every=0.25):
         return None
-    values = [node.value for node in replicas(sim.state)]
+    nodes = replicas(sim.state)
+    states = [node.crdt for node in nodes if "crdt" in node]
+    if len(states) == len(sim.state) and all(each == states[0] for each in states):
+        return None  # An update that changed nothing need not be sent.
+    values = [node.value for node in nodes]
     if all(value == values[0] for value in values):
         return "the values are equal, but a replica has not merged every update"
     return f"the replicas have {render(values)}"
+
+
+def merges_something(sim: Simulation) -> str | None:
+    """Require that some replica has seen an update of another."""
+    if any(node.seen.keys() - {node.name} for node in replicas(sim.state)):
+        return None
+    return "no replica merges another's update"
 
 
 #: The sweeps that ``lessons sweep replication/crdts`` runs.
@@ -417,7 +428,7 @@ SWEEPS = {
         parameters={"crdt": minimal.ORSet},
         aimed=True,
     ),
-    "minimal_exchanges": Sweep(random_exchanges, 1.0, work=Changes("last_merge")),
+    "minimal_exchanges": Sweep(random_exchanges, 1.0, work=merges_something),
     "minimal_offline": Sweep(long_offline, 2.5, EventualConvergence),
     "deltas": Sweep(trial, until=6.0, final_checks=EventualConvergence, aimed=True),
     "states": Sweep(

@@ -280,13 +280,13 @@ class WatchedDevice(Sender, WatchedReplica):
     def outgoing(self) -> Outgoing:
         value = self.value
         summary = ", ".join(sorted(value)) if isinstance(value, set) else str(value)
-        return Outgoing(Gossip(replace(self.state, log=())), summary or "empty")
+        gossip = Gossip(self.state)
+        self.provenance.sending(gossip)
+        return Outgoing(gossip, summary or "empty")
 
     def on_gossip(self, sender: str, gossip: Gossip) -> None:
         """Merge a state, and remember the inputs even if nothing changes."""
-        record = MergeRecord(
-            self.now, self.origin(sender), self.crdt, gossip.state.crdt
-        )
+        record = MergeRecord(self.now, self.origin(sender), self.crdt, gossip.state)
         super().on_gossip(sender, gossip)
         self.last_merge = record
 
