@@ -8,10 +8,14 @@ from contextlib import contextmanager
 from importlib import import_module
 from typing import Any
 
+import pytest
+
 from lessons.chapters import full_name, listing_module
 from lessons.classroom import EditReport, check_edit
+from lessons.classroom.edit_search import Problem, Search
 from lessons.classroom.editing import restore_listings, run_listing, versions
 from lessons.classroom.sections import selected_text
+from tests.effort import LONG
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of
 
@@ -35,6 +39,22 @@ def report_on(chapter: str, definition: str, old: str, new: str) -> EditReport:
     """Return the answer of *Test my edit* to one edit."""
     with edited(chapter, definition, old, new):
         return check_edit(chapter)
+
+
+def verdict_on(chapter: str, definition: str, old: str, new: str) -> EditReport:
+    """Like ``report_on``, for tables of edits that check only the outcome and its name.
+
+    The search is the same. Shrinking and explaining a violation usually take longer,
+    and have their own tests, so only the long run repeats them for every row.
+    """
+
+    def as_found(search: Search, problem: Problem, further: object) -> Problem:
+        return Problem(problem.outcome, problem.name, problem.sentence)
+
+    with pytest.MonkeyPatch.context() as patch:
+        if not LONG:
+            patch.setattr(Search, "_shortened", as_found)
+        return report_on(chapter, definition, old, new)
 
 
 def sources(chapter: str, kind: str) -> list[str]:

@@ -6,7 +6,7 @@ from importlib import import_module
 import pytest
 
 from lessons.classroom import check_edit
-from tests.edits import edited, report_on
+from tests.edits import edited, report_on, verdict_on
 
 PAXOS = "ConsensusAgreement"
 PBFT = "ByzantineAgreement"
@@ -39,14 +39,14 @@ STALLING = [
 @pytest.mark.extended
 @pytest.mark.parametrize(("chapter", "definition", "old", "new", "name"), UNSAFE)
 def test_an_unsafe_edit_is_exposed(chapter, definition, old, new, name):
-    report = report_on(chapter, definition, old, new)
+    report = verdict_on(chapter, definition, old, new)
     assert (report.outcome, report.name) == ("violated", name), report
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(("chapter", "definition", "old", "new"), STALLING)
 def test_lost_progress_is_not_called_a_violation(chapter, definition, old, new):
-    report = report_on(chapter, definition, old, new)
+    report = verdict_on(chapter, definition, old, new)
     assert report.outcome == "stalled", report
 
 

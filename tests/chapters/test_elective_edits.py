@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.edits import report_on
+from tests.edits import verdict_on
 
 pytestmark = pytest.mark.extended
 
@@ -67,5 +67,5 @@ EDITS = [
 
 @pytest.mark.parametrize(("chapter", "definition", "old", "new", "expected"), EDITS)
 def test_the_verdict_on_an_edit(chapter, definition, old, new, expected):
-    report = report_on(chapter, definition, old, new)
+    report = verdict_on(chapter, definition, old, new)
     assert f"{report.outcome} {report.name}".strip() == expected, report

@@ -7,7 +7,7 @@ import pytest
 from lessons.chapters import declaration
 from lessons.check import sweep
 from lessons.lab import Stage
-from tests.edits import edited, report_on
+from tests.edits import edited, verdict_on
 
 pytestmark = pytest.mark.extended
 
@@ -70,7 +70,7 @@ MISTAKES = {
     [(chapter, *edit) for chapter, edits in MISTAKES.items() for edit in edits],
 )
 def test_a_mistake_is_noticed(chapter, definition, old, new, check):
-    report = report_on(chapter, definition, old, new)
+    report = verdict_on(chapter, definition, old, new)
     assert report.name == check, report
 
 

@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from tests.edits import edited, report_on
+from tests.edits import edited, report_on, verdict_on
 
 #: For each listing: the old text, the new text, and the property that then fails.
 UNSAFE = {
@@ -59,7 +59,7 @@ STALLING = {
 @pytest.mark.parametrize("listing", UNSAFE)
 def test_an_unsafe_edit_is_exposed(listing):
     old, new, name = UNSAFE[listing]
-    report = report_on(*listing.split(), old, new)
+    report = verdict_on(*listing.split(), old, new)
     assert (report.outcome, report.name) == ("violated", name), report
 
 
@@ -67,7 +67,7 @@ def test_an_unsafe_edit_is_exposed(listing):
 @pytest.mark.parametrize("listing", STALLING)
 def test_lost_progress_is_not_called_a_violation(listing):
     old, new, name = STALLING[listing]
-    report = report_on(*listing.split(), old, new)
+    report = verdict_on(*listing.split(), old, new)
     assert (report.outcome, report.name) == ("stalled", name), report
 
 

@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from tests.edits import edited, report_on
+from tests.edits import edited, report_on, verdict_on
 
 STUDY = "lessons.agreement.raft.study"
 NEXT_LINE = "\n" + 16 * " "
@@ -29,7 +29,7 @@ SLOW_TIMERS = ("raft", "RaftServer", "(0.15, 0.3)", "(50, 100)")
     ],
 )
 def test_an_unsafe_edit_is_exposed(old: str, new: str, invariant: str) -> None:
-    report = report_on("raft", "RaftServer", old, new)
+    report = verdict_on("raft", "RaftServer", old, new)
     assert (report.outcome, report.name) == ("violated", invariant), report
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.edits import report_on
+from tests.edits import verdict_on
 
 pytestmark = pytest.mark.extended
 
@@ -32,5 +32,5 @@ pytestmark = pytest.mark.extended
 def test_the_verdict_on_an_edit(
     definition: str, old: str, new: str, verdict: str
 ) -> None:
-    report = report_on("compute", definition, old, new)
+    report = verdict_on("compute", definition, old, new)
     assert f"{report.outcome} {report.name}".startswith(verdict), report

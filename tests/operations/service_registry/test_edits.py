@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from tests.edits import edited, report_on
+from tests.edits import edited, verdict_on
 
 pytestmark = pytest.mark.extended
 
@@ -24,7 +24,7 @@ pytestmark = pytest.mark.extended
 def test_the_verdict_on_an_edit(
     definition: str, old: str, new: str, verdict: str
 ) -> None:
-    report = report_on("service_registry", definition, old, new)
+    report = verdict_on("service_registry", definition, old, new)
     assert f"{report.outcome} {report.name}".startswith(verdict), report
 
 

@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from tests.edits import edited, report_on
+from tests.edits import edited, report_on, verdict_on
 
 
 @pytest.mark.extended
@@ -31,7 +31,7 @@ from tests.edits import edited, report_on
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str
 ) -> None:
-    report = report_on("distributed_sql", definition, old, new)
+    report = verdict_on("distributed_sql", definition, old, new)
     assert report.outcome == outcome, report
 
 

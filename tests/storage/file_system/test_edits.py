@@ -4,7 +4,7 @@ from importlib import import_module
 
 import pytest
 
-from tests.edits import edited, report_on
+from tests.edits import edited, verdict_on
 
 
 @pytest.mark.extended
@@ -28,7 +28,7 @@ from tests.edits import edited, report_on
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str
 ) -> None:
-    report = report_on("file_system", definition, old, new)
+    report = verdict_on("file_system", definition, old, new)
     assert report.outcome == outcome, report
 
 

@@ -2,7 +2,7 @@
 
 import pytest
 
-from tests.edits import report_on
+from tests.edits import verdict_on
 
 
 @pytest.mark.extended
@@ -23,5 +23,5 @@ from tests.edits import report_on
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str
 ) -> None:
-    report = report_on("sql_engine", definition, old, new)
+    report = verdict_on("sql_engine", definition, old, new)
     assert report.outcome == outcome, report
