@@ -10,7 +10,11 @@ import pytest
 
 from lessons.agreement.paxos.study import experiments
 from lessons.agreement.paxos.study.checks import naive, scenarios
-from lessons.agreement.paxos.study.checks.invariants import decisions, outcomes
+from lessons.agreement.paxos.study.checks.invariants import (
+    OneValuePerBallot,
+    decisions,
+    outcomes,
+)
 from lessons.agreement.paxos.study.checks.model import AcceptorState, Reply, handle
 from lessons.check import Explorer
 from lessons.minimal.paxos import (
@@ -170,6 +174,28 @@ def test_an_invented_value_violates_validity() -> None:
     sim = scenarios.last_seat(Inventor)
     sim.run(until=0.3)
     assert violated(sim) == "ConsensusValidity"
+
+
+def test_a_ballot_has_two_values_if_a_late_promise_repeats_phase_2() -> None:
+    class Repeater(Proposer):
+        def on_promise(self, sender: str, promise: Promise) -> None:
+            self.promises[sender] = promise.vote
+            if len(self.promises) >= self.majority:
+                self.send_accept()
+
+    def problems(design: type[Proposer]) -> list[str]:
+        sim = scenarios.cluster(design)
+        sim.at(0.0).ask("p1", "propose")
+        for acceptor in ("a1", "a2"):  # Only a3 votes for Alice.
+            sim.at(0.015).cut("p1", acceptor)
+        sim.at(0.05).ask("p2", "propose")
+        sim.at(0.055).pause("a3")
+        sim.at(0.065).resume("a3")
+        sim.run(until=0.08)
+        return list(OneValuePerBallot(sim))
+
+    assert not problems(Proposer)
+    assert "ballot 2 asked for votes for both “Bob” and “Alice”" in problems(Repeater)
 
 
 def test_duelling_proposers_need_backoff() -> None:
