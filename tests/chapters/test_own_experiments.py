@@ -120,6 +120,38 @@ def test_a_still_picture_shows_the_moment_that_was_asked_for() -> None:
     for time, is_equal in [(0.15, True), (3.9, False), (7.0, True)]:
         figure = names["picture"](names["trace"], time, "n1", "n3")
         assert ("differ in 0 of" in figure.alt) == is_equal
+        assert ("fig=fresh" not in figure.svg()) == is_equal
+
+
+def test_a_still_picture_shows_a_breaker_before_and_after_it_opens() -> None:
+    names = adapted("gateway", {"range(150)": "range(30)"})
+    for time, state in [(0.1, "closed"), (1.5, "open")]:
+        figure = names["picture"](names["trace"], time)
+        assert f"s1 {state}" in figure.alt and f"s1: {state}" in figure.svg()
+
+
+@pytest.mark.parametrize(
+    ("changes", "time", "counts", "words"),
+    [
+        ({}, 1.0, [5, 5, 5, 5, 20], "s1, incarnation 1 (crashed)"),
+        ({}, 0.35, [5, 5, 5, 15], "s1, incarnation 1 (crashed)"),
+        ({"at(0.3)": "at(0.15)"}, 1.0, [5, 5, 5, 5, 15], "0 of 5 events reported"),
+        ({", WatchedAggregator):": ",):"}, 1.0, [5, 5, 5, 5, 110], "should be 20"),
+        ({"width=8": "width=272"}, 1.0, [5, 5, 5, 5, 20], "min(20, 20) = 20"),
+        ({"width=8": "width=3", '"s1"': '"web"'}, 0.15, [5, 5, 5, 0], "web, inc"),
+    ],
+)
+def test_a_still_picture_shows_the_counters_of_each_incarnation(
+    changes: dict[str, str], time: float, counts: list[int], words: str
+) -> None:
+    names = adapted("sketches", changes)
+    figure = names["picture"](names["trace"], time, names["empty"], "alice")
+    texts = re.findall(r">([^<]+)</text>", figure.svg())
+    marked = [text for text in texts if text.startswith("[")]
+    assert marked == [f"[{count}]" for count in counts for _row in range(2)]
+    assert words in figure.alt and words in " ".join(texts)
+    assert ("should be" in figure.alt) == (names["trace"].violation is not None)
+    assert len(texts) < 100
 
 
 @pytest.mark.parametrize("chapter", ["raft", "message_queue"])

@@ -1,13 +1,14 @@
-"""Scenes for the opening and the lab."""
+"""Scenes for the opening and the lab, and the picture of the page's experiment."""
 
 from __future__ import annotations
 
 from collections.abc import Sequence
+from copy import deepcopy
 from typing import Any
 
 from lessons.minimal import sketches as minimal
 from lessons.replication.sketches.study.minimal_scenarios import SERVERS
-from lessons.trace import Changed, Fired, Violated
+from lessons.trace import Changed, Fired, Trace, Violated
 from lessons.viz import Style
 from lessons.viz.draw import (
     Bar,
@@ -15,6 +16,7 @@ from lessons.viz.draw import (
     Chip,
     Column,
     Content,
+    Figure,
     Grid,
     Moment,
     Row,
@@ -22,6 +24,8 @@ from lessons.viz.draw import (
     Text,
     Tone,
 )
+
+MAX_COLUMNS = 8  # Of a count-min sketch. More would not fit on a phone.
 
 
 def in_rows(cells: Sequence[Any], length: int) -> list[Sequence[Any]]:
@@ -96,6 +100,70 @@ def draw_visitors(moment: Moment) -> Content:
     result = Row([merged, Column(bars, gap=3, align="start")], overflow="stack")
     aggregator = Box("Aggregator", result, node="aggregator")
     return Column([Row(servers, gap=8, overflow="keep"), aggregator], gap=28)
+
+
+def counters(
+    cells: Sequence[int], width: int, marked: Sequence[int], tone: Tone = "new"
+) -> Grid:
+    """Draw a count-min sketch, or only the marked counters of a wide one."""
+    chips = [
+        Chip(f"[{count}]", tone=tone) if position in marked else Chip(count)
+        for position, count in enumerate(cells)
+    ]
+    if width > MAX_COLUMNS:
+        return Grid([f"column {at % width + 1} of {width}", chips[at]] for at in marked)
+    return Grid(in_rows(chips, width), gap=2, align="stretch")
+
+
+def incarnations(moment: Moment) -> dict[tuple[str, int], dict[str, Any]]:
+    """Return the last watched fields of each incarnation of each server so far."""
+    latest: dict[str, dict[str, Any]] = {}
+    sources = {}
+    for change in moment.changes:
+        fields = latest[change.node] = {**latest.get(change.node, {}), **change.after}
+        if "items" in fields and "incarnation" in fields:
+            sources[change.node, fields["incarnation"]] = fields
+    return dict(sorted(sources.items()))
+
+
+def picture(
+    trace: Trace, time: float, empty: minimal.CountMinSketch, item: str
+) -> Figure:
+    """Draw every copy of ``empty`` at ``time`` (in seconds), and look up ``item``."""
+    moment = Moment.at(trace, time)
+    aggregator = moment["aggregator"]
+    received = {(name, number): added for name, number, added in aggregator.received}
+    marked = empty.positions(item)
+    union = deepcopy(empty)
+    boxes = []
+    sentences = [f"Count-min sketches, and their counters for “{item}”"]
+    for (name, number), fields in incarnations(moment).items():
+        added = received.get((name, number), 0)
+        for each in fields["items"][:added]:
+            union.add(each)
+        has_crashed = number != moment[name].incarnation or not moment[name].up
+        title = f"{name}, incarnation {number}{' (crashed)' if has_crashed else ''}"
+        status = f"{added} of {len(fields['items'])} events reported"
+        note = Text(status, tone="pending" if added < len(fields["items"]) else None)
+        grid = counters(fields["cells"], empty.width, marked)
+        boxes.append(Box(title, [grid, note], dashed=has_crashed))
+        sentences.append(f"{title}: {[fields['cells'][at] for at in marked]}, {status}")
+    values = [aggregator.cells[at] for at in marked]
+    answer = f"min({', '.join(map(str, values))}) = {min(values)}"
+    tone: Tone = "new"
+    expected = min(union.cells[at] for at in marked)
+    if min(values) != expected:
+        answer += f", but should be {expected}"
+        tone = "failed"
+    title = "Aggregator" if aggregator.up else "Aggregator (crashed)"
+    grid = counters(aggregator.cells, empty.width, marked, tone)
+    total = Box(title, [grid, Text(answer, bold=True)], dashed=not aggregator.up)
+    rows = [Row(pair, overflow="stack") for pair in in_rows(boxes, 2)]
+    return Figure(
+        Column([*rows, Text("↓ add up the latest report from each"), Row(total)]),
+        alt=". ".join([*sentences, f"{title}: {answer}."]),
+        caption=f"The sketches at {time:g} s. Brackets mark the counters for “{item}”.",
+    )
 
 
 def narrate(event: object) -> str:
