@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
-from math import ceil
+from math import ceil, inf
 from random import Random
 from typing import Any
 
@@ -83,7 +83,16 @@ class ExpiringLeases(LeaseServer):
         before = self.expires
         super().on_request_lease(sender, request)
         if self.expires != before:
-            self.after(self.lease + 0.0001, lambda: None)
+            self.wake_at_expiry()
+
+    def start(self) -> None:
+        super().start()
+        self.wake_at_expiry()
+
+    def wake_at_expiry(self) -> None:
+        """Cause an event, so that ``is_free`` is recorded as soon as it changes."""
+        if 0 <= (remaining := self.expires - self.monotonic) < inf:
+            self.after(remaining + 0.0001, lambda: None)
 
 
 class WatchedSession(Session):
@@ -312,6 +321,10 @@ def failovers(seed: int, design: type[Region] = Region) -> Simulation:
     sim, servers = random_cluster(seed, design, size, waits_for, lease)
     sim.set_invariants([*promised(waits_for), HolderStopsFirst])
     split_repeatedly(sim, servers, lease)
+    for split in sim.planned:  # The lease server also restarts on its own.
+        if split.name == "bridge" and rng.random() < 0.4:
+            time = split.at + lease * log_uniform(rng, 0.01, 1.0)
+            sim.at(min(time, FAULTS_END)).restart("leases")
     return sim
 
 
@@ -367,20 +380,25 @@ def wrong_clocks(seed: int, design: type[Region] = Region) -> Simulation:
 class EpochsNeverDecrease:
     """Otherwise, it would again acknowledge the writes of a deposed primary."""
 
-    def __init__(self) -> None:
+    def __init__(self, world: World) -> None:
+        self.world = world
         self.highest: dict[str, int] = {}
+        self.granted: set[tuple[str, int]] = set()
 
     def __call__(self, state: State) -> str | None:
+        self.granted |= {(it.name, it.lease_epoch) for it in self.world.running(Region)}
         for region in state.watching("log"):
             before = self.highest.get(region.name, 0)
             if region.epoch < before:
                 return f"{region.name} goes back from epoch {before} to {region.epoch}"
-            self.highest[region.name] = region.epoch
+            # A region's own epoch is not a promise that it has made to another.
+            if (region.name, region.epoch) not in self.granted:
+                self.highest[region.name] = region.epoch
         return None
 
 
 def rival_takeovers(seed: int, design: type[Region] = Region) -> Simulation:
-    """Let leases expire within a round trip, so that takeovers overlap."""
+    """Let leases expire within a round trip, so that takeovers and restarts overlap."""
     rng = Random(seed)
     regions = tuple(PLACES)[: rng.randint(3, 5)]
     network = Link(Uniform(0.0, TIMEOUT / 2))
@@ -389,4 +407,6 @@ def rival_takeovers(seed: int, design: type[Region] = Region) -> Simulation:
     sim.add(regions, watched, regions=regions, sync_replicas=rng.randrange(2), lease=4)
     sim.add("leases", ExpiringLeases, lease=4)
     sim.at(0).drift_clock("leases", log_uniform(rng, 30.0, 300.0))
+    for name in regions:
+        sim.at(rng.uniform(2.0, 4.0)).restart(name)
     return sim
