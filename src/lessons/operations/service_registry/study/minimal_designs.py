@@ -2,6 +2,7 @@
 
 from lessons.check import Counterexample, SimulationCheck
 from lessons.node import Node
+from lessons.operations.service_registry.study import minimal_sweeps
 from lessons.operations.service_registry.study.checks.invariants import ListsConverge
 from lessons.operations.service_registry.study.minimal_scenarios import (
     Gateway,
@@ -26,15 +27,19 @@ class SameLogId(Registry):
         self.log = 1  # Replaces the random id, so a restart goes unnoticed.
 
 
-def after_faults(faults: str, until: float) -> SimulationCheck:
-    """Return a check that runs four instances through a script."""
+def after_faults(faults: str, until: float, wait: bool = False) -> SimulationCheck:
+    """Return a check that runs four instances through a script.
+
+    With ``wait``, the lists may converge later than ``until``.
+    """
 
     def build(design: type[Node]) -> Simulation:
         sim = cluster(design, 4, invariants=GUARANTEES)
         sim.apply(script(faults))
         return sim
 
-    return SimulationCheck(build, until * SLOWNESS, ListsConverge)
+    converges = minimal_sweeps.ListsConverge if wait else ListsConverge
+    return SimulationCheck(build, until * SLOWNESS, converges)
 
 
 SHOWN = (
@@ -55,6 +60,7 @@ SHOWN = (
         after_faults(
             "0.5 crash shop-4; 12 crash shop-1; 12 restart shop-4; 12 restart registry",
             70.0,
+            wait=True,  # An edited client may retain shop-1 for longer.
         ),
         "The gateway and the registry are both at revision 3, with different lists.",
         "hashicorp/consul#2621",

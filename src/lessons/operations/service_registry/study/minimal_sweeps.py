@@ -169,7 +169,9 @@ def churn(seed: int) -> Simulation:
     start = rng.uniform(10, 40)
     end = start + log_uniform(rng, 10, 200)
     if seed % 2:
-        sim.at(start).partition(["registry", "gateway"], shops(6))
+        cut_off = rng.sample(shops(6), rng.choice((2, 4, 6, 6)))
+        sim.at(start).partition(sorted(cut_off))
+        sim.at(rng.uniform(5, start)).restart("registry")
     else:
         sim.at(start).isolate("gateway")
     for _ in range(rng.randint(1, 3) if seed % 2 else rng.choice((0, 0, 1))):

@@ -168,4 +168,4 @@ SWEEPS = {
     "shrinking": Sweep(shrinking_fleet, 330.0, ListsConverge),
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 45, "minimal_churn": 75}
+LISTING_SWEEPS = {"minimal": 45, "minimal_churn": 72}
