@@ -72,12 +72,12 @@ class WatchedReplica(Replica):
         self.provenance = Provenance(world_of(self), self.name, self.initial)
         send = self.send
 
-        def send_and_record(to: str, message: Any, answers: int | None = None) -> int:
+        def send_and_record(to: str, message: Any) -> Any:
             if isinstance(message, Gossip):
                 with suppress(UnknownUpdates):  # Raised again after the handler.
                     self.provenance.follow(self.state)
                 self.provenance.sending(message)
-            return send(to, message, answers)
+            return send(to, message)
 
         self.send = send_and_record
         super().start()
