@@ -168,3 +168,26 @@ def test_a_remote_steps_through_a_player_and_the_presenter_sees_the_notes(
     else:
         pytest.fail("the presenter view does not turn the slides")
     assert page.errors == [] and page.foreign == []
+
+
+@pytest.mark.parametrize(("sender", "obeyed"), [("book", True), ("other", False)])
+def test_a_deck_obeys_only_the_messages_of_its_own_site(
+    page: Page, sender: str, obeyed: bool
+) -> None:
+    """No security policy is sent, and the address turns reveal.js's interface on."""
+    html = deck(chapter_notebooks()[0])
+    page.context.route("**/", lambda route: route.fulfill(body="A page"))
+    page.context.route(
+        "**/deck*", lambda route: route.fulfill(body=html, content_type="text/html")
+    )
+    page.context.add_init_script(
+        "addEventListener('message', () => { window.arrived = true; }, true)"
+    )
+    page.goto(f"http://{sender}.test/")
+    with page.expect_popup() as opened:
+        page.evaluate("void (deck = open('http://book.test/deck?postMessage=true'))")
+    opened.value.locator(".reveal.ready").wait_for()
+    message = json.dumps({"method": "previewIframe", "args": ['"><b id="planted">']})
+    page.evaluate("message => deck.postMessage(message, '*')", message)
+    opened.value.wait_for_function("window.arrived")
+    assert bool(opened.value.locator("#planted").count()) == obeyed

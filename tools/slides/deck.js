@@ -56,6 +56,11 @@
     slide.querySelectorAll(".exhibit").forEach(fit);
   }
 
+  // reveal.js obeys messages from any site, and some of them insert markup. Its own setting
+  // is no defence, because ?postMessage=true in the address overrides it.
+  const ignoreOtherSites = (event) => event.origin !== window.origin && event.stopImmediatePropagation();
+  window.addEventListener("message", ignoreOtherSites, { capture: true });
+
   document.addEventListener("DOMContentLoaded", () => {
     document.querySelectorAll(".slides > section").forEach(addFragments);
     const sizes = new ResizeObserver((entries) => entries.forEach(({ target }) => requestAnimationFrame(() => fit(target))));
