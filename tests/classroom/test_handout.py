@@ -4,6 +4,7 @@ from __future__ import annotations
 
 import csv
 import json
+import logging
 import multiprocessing
 import os
 import re
@@ -75,6 +76,27 @@ def test_grading_uses_the_given_seed(course: Path) -> None:
         return seen
 
     assert inputs(1) == inputs(1) != inputs(2)
+
+
+@pytest.mark.parametrize("name", ["stdout", "stderr"])
+def test_grading_silences_a_stream_that_the_answer_obtained_earlier(
+    course: Path, capsys: pytest.CaptureFixture[str], name: str
+) -> None:
+    stream = getattr(sys, name)
+    log = logging.Logger("answer")
+    log.addHandler(logging.StreamHandler(stream))
+
+    def maximum(values: list[int]) -> int:
+        log.warning("checking %s", values)
+        print(values, file=stream)
+        stream.writelines(["checking\n"])
+        return max(values)
+
+    settings = {"seed": 1, "private": str(course / "private")}
+    Path("s.json").write_text(json.dumps(settings))
+    grade("quorums/maximum", maximum, "s.json")
+    log.warning("afterwards")
+    assert "".join(capsys.readouterr()) == "afterwards\n"
 
 
 @pytest.mark.parametrize(
@@ -199,7 +221,8 @@ def test_nbgrader_releases_collects_and_grades_a_handout(course: Path) -> None:
     (empty,) = (course / "submitted").iterdir()
     levels = read(next(p for p in files() if p.match("quorums/levels.py")))
     right = f"import os\nos.chdir('/')\n{levels.solution_source()}"
-    noisy = "import sys\nmaximum = lambda xs: print(xs, file=sys.stderr) or max(xs)"
+    noisy = "import logging\nlogging.basicConfig()\n"
+    noisy += "maximum = lambda xs: logging.warning(xs) or max(xs)"
     submissions = {
         "correct": answered(released, right, noisy),
         "wrong": answered(released, "enough = lambda *_: True", "maximum = min"),

@@ -3,14 +3,13 @@
 from __future__ import annotations
 
 import inspect
-import io
 import json
 import re
 import sys
 from collections.abc import Iterator, Mapping
-from contextlib import redirect_stderr, redirect_stdout
 from pathlib import Path
 from typing import Any
+from unittest.mock import patch
 
 from lessons.classroom.attempt import assess, is_untouched
 from lessons.classroom.excerpt import names_read, with_helpers, with_imports
@@ -132,7 +131,8 @@ def _enclosing_folders() -> Iterator[Path]:
 def _assess_quietly(exercise: Exercise, attempt: Any, seed: int) -> CheckReport:
     untouched = is_untouched(exercise.stub, attempt)
     # nbgrader would also give no points to a correct answer that writes to stderr.
-    with redirect_stdout(io.StringIO()), redirect_stderr(io.StringIO()):
+    # Silence the streams themselves, since a log handler keeps the one it was given.
+    with patch.object(sys.stdout, "write", len), patch.object(sys.stderr, "write", len):
         found = [] if untouched else assess(exercise, attempt, seed)
     return CheckReport(exercise, found, untouched, hint="")
 
