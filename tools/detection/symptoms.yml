@@ -116,7 +116,7 @@ storage/graph_database:
   naive.IgnoresDeadEnds: [ranks_sum_to_one]
   naive.OrderDependentPlacement: [owners_do_not_depend_on_the_order]
 storage/object_store:
-  minimal_designs.WaitsForFour: [ObjectsAreIntact]
+  minimal_naive.WaitsForFour: [ObjectsAreIntact]
   # The commit refers to a fragment that has been collected.
   minimal_scenarios.UnfencedMetadata: [FragmentsAreStored]
 storage/search:
@@ -128,9 +128,9 @@ storage/search:
   naive.OnePagePerShard: [sharding_preserves_the_ranking]
   naive.TopFacetsOnly: [facet_errors_are_bounded]
 storage/spatial_database:
-  minimal_designs.FollowsOnePath: [TreeMatchesFullScan]
-  minimal_designs.KeepsOldBoxes: [TreeMatchesFullScan]
-  minimal_designs.RequiresCovering: [TreeMatchesFullScan]
+  minimal_naive.FollowsOnePath: [TreeMatchesFullScan]
+  minimal_naive.KeepsOldBoxes: [TreeMatchesFullScan]
+  minimal_naive.RequiresCovering: [TreeMatchesFullScan]
   naive.DeleteWithoutCondensing: [trees_stay_tight_and_balanced]
   naive.FixedDegreeLength: [indexes_miss_no_row]
   naive.FloatOrientation: [thin_triangles_have_one_orientation]
@@ -152,8 +152,8 @@ storage/storage_engine:
   naive.SplitKeyVersions: [reads_match_a_dictionary]
   naive.UnsyncedRotation: [power_cuts_keep_a_prefix]
 storage/time_series:
-  minimal_designs.ChecksOnlyLeading: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
-  minimal_designs.UncappedZeros: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
+  minimal_naive.ChecksOnlyLeading: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
+  minimal_naive.UncappedZeros: [AcknowledgedSamplesSurvive, ChunkAlwaysReadable]
   naive.AverageOfAverages: [rollups_match_their_samples]
   naive.ConcatenatedKey: [keys_are_unique]
   naive.DropsSeriesRecord: [converges]  # The restarted replica lacks the series.
@@ -219,7 +219,7 @@ operations/scheduler:
   naive.OneRecord: [OneResultPerTask]
   naive.ToMidnight: [cron_follows_the_local_clock]
 operations/service_registry:
-  minimal_designs.SameLogId: [ListsConverge]
+  minimal_naive.SameLogId: [ListsConverge]
   naive.CompactionDropsDeletes: [a_replay_after_compaction_is_complete]
   naive.NeverReregisters: [converges]
 operations/tracing:

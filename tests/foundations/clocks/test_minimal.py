@@ -20,7 +20,7 @@ from lessons.foundations.clocks.study.checks.workload import (
     lamport_clock,
     vector_clock,
 )
-from lessons.foundations.clocks.study.minimal_inputs import MINIMAL_INPUTS
+from lessons.foundations.clocks.study.minimal_checks import MINIMAL_INPUTS
 from lessons.foundations.clocks.study.view import CHAT_VIEW
 from lessons.minimal import clocks as minimal
 from lessons.viz import play

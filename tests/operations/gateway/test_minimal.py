@@ -10,13 +10,13 @@ import pytest
 from lessons.check import sweep
 from lessons.minimal import gateway as minimal
 from lessons.operations.gateway.study.checks import invariants
+from lessons.operations.gateway.study.minimal_checks import FAULTS_SWEEP
 from lessons.operations.gateway.study.minimal_scenarios import (
     NoBreakers,
     NoBudget,
     faulty_shop,
     small_shop,
 )
-from lessons.operations.gateway.study.minimal_sweeps import FAULTS_SWEEP
 from lessons.operations.gateway.study.view import meters
 from lessons.sim import script
 

@@ -12,7 +12,7 @@ from lessons.operations.service_registry import Registry
 from lessons.operations.service_registry.study import minimal_scenarios
 from lessons.operations.service_registry.study.checks.invariants import ListsConverge
 from lessons.operations.service_registry.study.checks.scenarios import scripted
-from lessons.operations.service_registry.study.minimal_sweeps import FAULTS_SWEEP
+from lessons.operations.service_registry.study.minimal_checks import FAULTS_SWEEP
 from lessons.sim import Simulation, script
 
 

@@ -3,7 +3,7 @@
 import pytest
 
 from lessons.storage.time_series.study.lab import CHALLENGES, ChunkBoard
-from lessons.storage.time_series.study.minimal_designs import UncappedZeros
+from lessons.storage.time_series.study.minimal_naive import UncappedZeros
 
 
 def test_a_button_changes_the_sample_that_was_clicked() -> None:

@@ -22,7 +22,7 @@ from lessons.minimal.time_series import (
     series_key,
 )
 from lessons.storage.time_series.model.samples import to_bits
-from lessons.storage.time_series.study import minimal_designs
+from lessons.storage.time_series.study import minimal_naive
 
 VALUES = (0.0, -0.0, 1.0, 1.0000000000000002, -0.39, 0.45, 12.0, 24.0, inf, nan)
 LATEST = 2**62
@@ -56,7 +56,7 @@ def curve(rng: Random, length: int) -> list[Sample]:
 def LosslessEncoding(rng: Random) -> str | None:
     """Encode special values, and steps of any magnitude."""
     values = [value for _, value in curve(rng, rng.randint(1, 10))]
-    return minimal_designs.LosslessEncoding(XorCodec, values)
+    return minimal_naive.LosslessEncoding(XorCodec, values)
 
 
 @invariant("A chunk can be decoded after every append.")
@@ -80,7 +80,7 @@ def UniqueSeriesKeys(rng: Random) -> str | None:
     key = str(series_key(pair))
     imitation = {"a": key[key.find("x") : key.rfind("y") + 1]}
     series += [pair, imitation, {"a": "y", "b": "x"}]
-    return minimal_designs.UniqueSeriesKeys(series_key, series)
+    return minimal_naive.UniqueSeriesKeys(series_key, series)
 
 
 def random_labels(rng: Random) -> Labels:

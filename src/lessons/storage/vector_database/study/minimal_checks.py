@@ -16,7 +16,7 @@ from lessons.storage.vector_database import (
 )
 from lessons.storage.vector_database.distance import Vector
 from lessons.storage.vector_database.flat import Neighbour
-from lessons.storage.vector_database.study import minimal_designs
+from lessons.storage.vector_database.study import minimal_naive
 
 
 class MinimalIndex(FlatIndex):
@@ -140,7 +140,7 @@ def NoStaleResults(rng: Random) -> Iterator[str]:
 def DegreeIsBounded(rng: Random) -> Iterator[str]:
     """Check the graph as it grows."""
     for index, _, _ in histories(rng):
-        if problem := minimal_designs.DegreeIsBounded(index):
+        if problem := minimal_naive.DegreeIsBounded(index):
             yield problem
 
 

@@ -30,6 +30,7 @@ from lessons.dataflow.message_queue.study.checks.workload import (
     Reader,
     Writer,
 )
+from lessons.dataflow.message_queue.study.minimal_checks import PHASES_SWEEP
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
     AtLeastOnce,
     RecordsAreDelivered,
@@ -38,7 +39,6 @@ from lessons.dataflow.message_queue.study.minimal_scenarios import (
     race,
     random_faults,
 )
-from lessons.dataflow.message_queue.study.minimal_sweeps import PHASES_SWEEP
 from lessons.sim import DiskModel, Exponential, Link, Nemesis, Simulation
 
 INVARIANTS = (*LOG_INVARIANTS, CommittedOffsetsAreValid, OneOwnerPerPartition)

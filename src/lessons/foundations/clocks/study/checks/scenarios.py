@@ -36,7 +36,7 @@ from lessons.foundations.clocks.study.checks.workload import (
     hybrid_clock,
     lamport_clock,
 )
-from lessons.foundations.clocks.study.minimal_inputs import MINIMAL_INPUTS
+from lessons.foundations.clocks.study.minimal_checks import MINIMAL_INPUTS
 from lessons.node import Node
 from lessons.sim import (
     Action,

@@ -17,7 +17,7 @@ from lessons.operations.autoscaling.study.checks.scenarios import (
     plant,
     shop,
 )
-from lessons.operations.autoscaling.study.minimal_designs import SHOWN
+from lessons.operations.autoscaling.study.minimal_naive import SHOWN
 from lessons.sim import Simulation
 
 STALE = "1.2 alice load 1; 2.035 pause a1; 2.3 alice load 2; 5 resume a1"

@@ -12,7 +12,7 @@ from lessons.operations.delayed_tasks.study.checks.invariants import (
     ExpiredLeaseIsReleased,
 )
 from lessons.operations.delayed_tasks.study.checks.scenarios import scripted
-from lessons.operations.delayed_tasks.study.minimal_designs import (
+from lessons.operations.delayed_tasks.study.minimal_naive import (
     SHOWN,
 )
 

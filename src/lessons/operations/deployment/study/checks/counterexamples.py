@@ -17,7 +17,7 @@ from lessons.operations.deployment.study.checks.invariants import (
 )
 from lessons.operations.deployment.study.checks.scenarios import profile, shop
 from lessons.operations.deployment.study.checks.workload import ShopSlot
-from lessons.operations.deployment.study.minimal_designs import SHOWN
+from lessons.operations.deployment.study.minimal_naive import SHOWN
 
 
 def scripted_check(faults: str, until: float, **options: Any) -> SimulationCheck:

@@ -13,7 +13,7 @@ from lessons.check import (
 from lessons.operations import edge
 from lessons.operations.edge.study.checks import invariants, naive
 from lessons.operations.edge.study.checks.scenarios import scripted
-from lessons.operations.edge.study.minimal_designs import SHOWN
+from lessons.operations.edge.study.minimal_naive import SHOWN
 
 
 def scripted_check(story: str, until: float, **options: Any) -> SimulationCheck:

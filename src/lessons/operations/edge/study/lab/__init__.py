@@ -24,7 +24,7 @@ from lessons.operations.edge.study.checks.invariants import (
     NoAcknowledgedReadingLost,
     NoDuplicateDelivery,
 )
-from lessons.operations.edge.study.minimal_designs import RestartsExchange
+from lessons.operations.edge.study.minimal_naive import RestartsExchange
 from lessons.operations.edge.study.minimal_scenarios import FireAndForget, Sensor, link
 from lessons.sim import Simulation
 from lessons.trace import Sent

@@ -18,7 +18,7 @@ from lessons.operations.gateway import (
 )
 from lessons.operations.gateway.study.checks import invariants, naive
 from lessons.operations.gateway.study.checks.scenarios import ONCE, STRICT, shop
-from lessons.operations.gateway.study.minimal_designs import SHOWN
+from lessons.operations.gateway.study.minimal_naive import SHOWN
 
 PROBE = (
     "0.1 s1 fail; 0.2 users burst 2; 1 s1 recover; "

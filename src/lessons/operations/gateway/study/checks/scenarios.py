@@ -22,7 +22,7 @@ from lessons.operations.gateway import (
     ServicePolicy,
     WeightedRoundRobin,
 )
-from lessons.operations.gateway.study import minimal_sweeps
+from lessons.operations.gateway.study import minimal_checks
 from lessons.operations.gateway.study.checks.common import LIMIT, ClientsAreLimited
 from lessons.operations.gateway.study.checks.invariants import (
     FINAL_CHECKS,
@@ -218,10 +218,10 @@ SWEEPS = {
         name="shop",
         aimed=True,
     ),
-    "minimal": minimal_sweeps.FAULTS_SWEEP,
-    "minimal_errors": minimal_sweeps.ERRORS_SWEEP,
-    "minimal_neighbour": minimal_sweeps.NEIGHBOUR_SWEEP,
-    "minimal_inputs": minimal_sweeps.INPUT_SWEEP,
+    "minimal": minimal_checks.FAULTS_SWEEP,
+    "minimal_errors": minimal_checks.ERRORS_SWEEP,
+    "minimal_neighbour": minimal_checks.NEIGHBOUR_SWEEP,
+    "minimal_inputs": minimal_checks.INPUT_SWEEP,
     "broken_server": Sweep(broken_server, 4.0, NoBlackHole, work=Succeeds("GET")),
     "inputs": INPUT_SWEEP,
 }

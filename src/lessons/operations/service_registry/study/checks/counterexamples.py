@@ -13,7 +13,7 @@ from lessons.operations.service_registry.study.checks.invariants import (
     ReplayIsComplete,
 )
 from lessons.operations.service_registry.study.checks.scenarios import cut_off, scripted
-from lessons.operations.service_registry.study.minimal_designs import (
+from lessons.operations.service_registry.study.minimal_naive import (
     SHOWN,
 )
 from lessons.sim import Simulation, script

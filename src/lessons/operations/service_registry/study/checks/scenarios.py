@@ -9,7 +9,7 @@ from typing import Any
 from lessons.check import Sweep
 from lessons.operations.service_registry import HealthCheck, Registry, RegistryClient
 from lessons.operations.service_registry.registrations import RETENTION
-from lessons.operations.service_registry.study import minimal_sweeps
+from lessons.operations.service_registry.study import minimal_checks
 from lessons.operations.service_registry.study.checks.common import STEADY, shops
 from lessons.operations.service_registry.study.checks.definitions import (
     OPERATOR,
@@ -163,8 +163,8 @@ SWEEPS = {
     "service_definitions": Sweep(
         service_definitions, 50.0, ServiceListsConverge, aimed=True
     ),
-    "minimal": minimal_sweeps.FAULTS_SWEEP,
-    "minimal_churn": minimal_sweeps.CHURN_SWEEP,
+    "minimal": minimal_checks.FAULTS_SWEEP,
+    "minimal_churn": minimal_checks.CHURN_SWEEP,
     "shrinking": Sweep(shrinking_fleet, 330.0, ListsConverge),
     "inputs": INPUT_SWEEP,
 }

@@ -26,7 +26,7 @@ from lessons.operations.tracing.study.checks.invariants import (
     StoredTracesAreComplete,
 )
 from lessons.operations.tracing.study.checks.scenarios import make_spans, scripted
-from lessons.operations.tracing.study.minimal_designs import SHOWN
+from lessons.operations.tracing.study.minimal_naive import SHOWN
 
 FAILS = "0 alice order 1"
 SKEWED = make_spans(("front", "", 0, 100), ("db", "front", 130, 190))

@@ -21,7 +21,7 @@ from lessons.storage.analytics_engine.study.data import (
     small_tables,
     warehouse_with,
 )
-from lessons.storage.analytics_engine.study.minimal_designs import SHOWN
+from lessons.storage.analytics_engine.study.minimal_naive import SHOWN
 
 UNMATCHED = "SELECT a.x FROM a LEFT JOIN b ON a.x = b.x WHERE b.x IS NULL"
 

@@ -24,7 +24,7 @@ from lessons.storage.file_system.study.checks.scenarios import (
     scripted,
 )
 from lessons.storage.file_system.study.checks.workload import ModelCheckingClient
-from lessons.storage.file_system.study.minimal_designs import SHOWN
+from lessons.storage.file_system.study.minimal_naive import SHOWN
 
 # Scenarios
 

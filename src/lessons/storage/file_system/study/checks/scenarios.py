@@ -21,7 +21,7 @@ from lessons.sim import (
 from lessons.storage.file_system.chunkserver import ChunkServer
 from lessons.storage.file_system.client import FileClient
 from lessons.storage.file_system.master import Master
-from lessons.storage.file_system.study import minimal_scenarios, minimal_sweeps
+from lessons.storage.file_system.study import minimal_checks, minimal_scenarios
 from lessons.storage.file_system.study.checks import naive
 from lessons.storage.file_system.study.checks.common import (
     FAULT_DURATION,
@@ -195,10 +195,10 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal": minimal_scenarios.SWEEP,
-    "minimal_races": minimal_sweeps.RACE_SWEEP,
-    "minimal_phases": minimal_sweeps.PHASES_SWEEP,
-    "minimal_losses": minimal_sweeps.LOSS_SWEEP,
-    "minimal_delays": minimal_sweeps.DELAY_SWEEP,
+    "minimal_races": minimal_checks.RACE_SWEEP,
+    "minimal_phases": minimal_checks.PHASES_SWEEP,
+    "minimal_losses": minimal_checks.LOSS_SWEEP,
+    "minimal_delays": minimal_checks.DELAY_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),

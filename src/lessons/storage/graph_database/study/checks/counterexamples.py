@@ -19,7 +19,7 @@ from lessons.storage.graph_database.study.checks.invariants import (
     RanksSumToOne,
 )
 from lessons.storage.graph_database.study.checks.scenarios import scripted
-from lessons.storage.graph_database.study.minimal_designs import SHOWN
+from lessons.storage.graph_database.study.minimal_naive import SHOWN
 
 
 def crash_between(coordinator: type[GraphCoordinator]) -> Simulation:

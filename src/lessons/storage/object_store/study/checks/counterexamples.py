@@ -11,7 +11,7 @@ from lessons.storage.object_store import ObjectGateway, RepairService
 from lessons.storage.object_store.study.checks import naive
 from lessons.storage.object_store.study.checks.invariants import FINAL_CHECKS
 from lessons.storage.object_store.study.checks.scenarios import scripted
-from lessons.storage.object_store.study.minimal_designs import SHOWN
+from lessons.storage.object_store.study.minimal_naive import SHOWN
 
 PUT = "0.1 alice put report v1"
 FORTY_DAYS = 40 * 86_400

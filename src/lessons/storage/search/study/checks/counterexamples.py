@@ -16,7 +16,7 @@ from lessons.storage.search.study.checks.invariants import (
 )
 from lessons.storage.search.study.checks.nodes import IndexNode
 from lessons.storage.search.study.checks.scenarios import four_documents, scripted
-from lessons.storage.search.study.minimal_designs import SHOWN
+from lessons.storage.search.study.minimal_naive import SHOWN
 
 MERGE = (
     "0.01 bob index 6 hen; 0.02 bob index 7 fox; 0.03 index refresh; "

@@ -20,7 +20,7 @@ from lessons.storage.spatial_database.study.checks import invariants, naive
 from lessons.storage.spatial_database.study.checks.scenarios import scripted
 from lessons.storage.spatial_database.study.checks.workload import POINTS, SHAPES
 from lessons.storage.spatial_database.study.experiments import point, table_of
-from lessons.storage.spatial_database.study.minimal_designs import (
+from lessons.storage.spatial_database.study.minimal_naive import (
     SHOWN,
 )
 

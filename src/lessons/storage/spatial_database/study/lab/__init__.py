@@ -28,7 +28,7 @@ from lessons.storage.spatial_database.study.checks.invariants import nodes_of
 from lessons.storage.spatial_database.study.experiments import cities, point
 from lessons.storage.spatial_database.study.lab.projections import FlatView, PolarView
 from lessons.storage.spatial_database.study.minimal_checks import MinimalIndex
-from lessons.storage.spatial_database.study.minimal_designs import NoFalseNegatives
+from lessons.storage.spatial_database.study.minimal_naive import NoFalseNegatives
 from lessons.storage.spatial_database.study.shapes import (
     Dot,
     Feature,

@@ -20,7 +20,7 @@ from lessons.storage.time_series.study.checks.invariants import (
     UniqueSeriesKeys,
 )
 from lessons.storage.time_series.study.checks.scenarios import scripted
-from lessons.storage.time_series.study.minimal_designs import SHOWN
+from lessons.storage.time_series.study.minimal_naive import SHOWN
 from lessons.storage.time_series.study.view import HOUR, MINUTE
 
 POWER_CUT = (

@@ -24,7 +24,7 @@ from lessons.lab import (
     refuse_unless,
 )
 from lessons.minimal.time_series import Chunk, XorCodec, encode_dod
-from lessons.storage.time_series.study.minimal_designs import (
+from lessons.storage.time_series.study.minimal_naive import (
     LosslessEncoding,
     UncappedZeros,
 )

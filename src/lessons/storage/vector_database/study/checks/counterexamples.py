@@ -22,7 +22,7 @@ from lessons.storage.vector_database.study.experiments import (
     held_out,
     indexed,
 )
-from lessons.storage.vector_database.study.minimal_designs import (
+from lessons.storage.vector_database.study.minimal_naive import (
     SHOWN,
 )
 

@@ -24,7 +24,7 @@ from lessons.lab import (
     handle,
 )
 from lessons.minimal.vector_database import Hnsw, Vector, brute_force
-from lessons.storage.vector_database.study.minimal_designs import (
+from lessons.storage.vector_database.study.minimal_naive import (
     FilteredSearchIsComplete,
     FiltersAfterwards,
     SelectsNearest,

@@ -2,8 +2,12 @@
 
 from lessons.check import Counterexample, SimulationCheck
 from lessons.node import Node
-from lessons.operations.service_registry.study import minimal_sweeps
+from lessons.operations.service_registry.study import minimal_checks
 from lessons.operations.service_registry.study.checks.invariants import ListsConverge
+from lessons.operations.service_registry.study.minimal_checks import (
+    GUARANTEES,
+    SLOWNESS,
+)
 from lessons.operations.service_registry.study.minimal_scenarios import (
     Gateway,
     RegistersOnce,
@@ -11,10 +15,6 @@ from lessons.operations.service_registry.study.minimal_scenarios import (
     Shop,
     TrustsSnapshots,
     cluster,
-)
-from lessons.operations.service_registry.study.minimal_sweeps import (
-    GUARANTEES,
-    SLOWNESS,
 )
 from lessons.sim import Simulation, script
 
@@ -38,7 +38,7 @@ def after_faults(faults: str, until: float, wait: bool = False) -> SimulationChe
         sim.apply(script(faults))
         return sim
 
-    converges = minimal_sweeps.ListsConverge if wait else ListsConverge
+    converges = minimal_checks.ListsConverge if wait else ListsConverge
     return SimulationCheck(build, until * SLOWNESS, converges)
 
 
