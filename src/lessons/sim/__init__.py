@@ -28,6 +28,7 @@ from lessons.sim.faults import Faults
 from lessons.sim.latency import Constant, Exponential, Latency, LogNormal, Uniform
 from lessons.sim.nemesis import COMMON, KINDS, Nemesis
 from lessons.sim.network import Link, Network
+from lessons.sim.observers import observer
 from lessons.sim.simulation import Simulation
 from lessons.sim.state import NodeState, State
 
@@ -51,5 +52,6 @@ __all__ = [
     "Simulation",
     "State",
     "Uniform",
+    "observer",
     "script",
 ]

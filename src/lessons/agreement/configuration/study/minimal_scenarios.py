@@ -23,7 +23,7 @@ from lessons.minimal.configuration import (
     included,
 )
 from lessons.node import Client, TimedOut
-from lessons.sim import Constant, Link, Simulation
+from lessons.sim import Constant, Link, Simulation, observer
 
 SERVER = "config"
 
@@ -67,6 +67,7 @@ class NoFallback(Agent):
         self.activate()
 
 
+@observer
 class WatchedServer(ConfigServer):
     """Shows the rollout, and the versions issued since the server started."""
 

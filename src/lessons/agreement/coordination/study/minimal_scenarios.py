@@ -26,6 +26,7 @@ from lessons.sim import (
     Network,
     Simulation,
     State,
+    observer,
     script,
 )
 from lessons.sim.world import World
@@ -44,6 +45,7 @@ Design = type[Session] | Callable[[Session], Awaitable[int]]
 USERS = ("publisher", "alice", "bob")
 
 
+@observer
 class Audited(minimal.Server):
     """Exposes a server's tree."""
 
@@ -61,6 +63,7 @@ class Audited(minimal.Server):
         return TreeState(tree.zxid, nodes, "", orphans, tuple(tree.modified.items()))
 
 
+@observer
 class Recorded(Session):
     """Records what a session has written, seen and watched."""
 

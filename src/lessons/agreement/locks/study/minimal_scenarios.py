@@ -27,6 +27,7 @@ from lessons.sim import (
     Nemesis,
     Simulation,
     Uniform,
+    observer,
     script,
 )
 
@@ -48,12 +49,14 @@ RESTART_WHILE_FREE = (
 SERVER_RESTART = "0.05 alice acquire; 0.2 restart lock; 0.3 bob acquire"
 
 
+@observer
 class WatchedServer(LockServer):
     """Shows the holder and the token."""
 
     watched = ("holder", "token")
 
 
+@observer
 class WatchedStorage(Storage):
     """Shows the document, and the outcome of the latest request."""
 
@@ -81,6 +84,7 @@ class WatchedStorage(Storage):
         super().reply(message)
 
 
+@observer
 class WatchedClient(LeaseClient):
     """Acts on request. It uses its last token without checking the deadline.
 

@@ -11,11 +11,13 @@ from lessons.agreement.locks.commands import (
 from lessons.agreement.locks.state_machine import LockMachine, LockServer
 from lessons.agreement.locks.study.minimal_view import draw_leases
 from lessons.minimal import locks as minimal
+from lessons.sim import observer
 from lessons.trace import Changed, Fired, Invoked, Returned, Trace
 from lessons.viz import Style, Table, table
 from lessons.viz.draw import Scene
 
 
+@observer
 class WatchedServer(LockServer):
     """A lock server that shows its lock table and role, but not its log."""
 

@@ -30,7 +30,16 @@ from lessons.minimal.multi_region import (
     Write,
 )
 from lessons.node import Client, TimedOut
-from lessons.sim import DiskModel, Link, Nemesis, Simulation, State, Uniform, script
+from lessons.sim import (
+    DiskModel,
+    Link,
+    Nemesis,
+    Simulation,
+    State,
+    Uniform,
+    observer,
+    script,
+)
 from lessons.sim.world import World
 from lessons.trace import Changed
 
@@ -40,6 +49,7 @@ FAULTS_END = 12.0  # Seconds.
 HOMES = {"alice": "east", "bob": "west", "carol": "europe"}
 
 
+@observer
 class WatchedRegion(Region):
     """Shows the log and the role to pictures and invariants."""
 
@@ -53,6 +63,7 @@ class WatchedRegion(Region):
         return entry
 
 
+@observer
 class WatchedLeases(LeaseServer):
     """Shows a countdown of the lease in whole seconds."""
 
@@ -95,6 +106,7 @@ class ExpiringLeases(LeaseServer):
             self.after(remaining + 0.0001, lambda: None)
 
 
+@observer
 class WatchedSession(Session):
     """Reads and writes on request, and records the operations."""
 

@@ -30,13 +30,22 @@ from lessons.minimal.replicated_kv import (
     Result,
     Store,
 )
-from lessons.sim import Constant, DiskModel, Link, LogNormal, Nemesis, Simulation
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    LogNormal,
+    Nemesis,
+    Simulation,
+    observer,
+)
 
 SERVERS = ("n1", "n2", "n3")
 INVARIANTS = (ExactlyOnce, SameState)
 NEVER = 60.0  # An election timeout longer than any scripted run, in seconds.
 
 
+@observer
 class WatchedServer(KVServer):
     """Exposes the fields that the invariants and the pictures read."""
 

@@ -28,6 +28,7 @@ from lessons.sim import (
     Nemesis,
     Simulation,
     Uniform,
+    observer,
     script,
 )
 from lessons.trace import Delivered
@@ -55,6 +56,7 @@ class Outcome:
     outcome: str
 
 
+@observer
 class WatchedParticipant(Participant):
     """Exposes the same fields as the full package, so the same invariants apply."""
 
@@ -87,6 +89,7 @@ class WatchedParticipant(Participant):
         return {tx: tuple(record.changes) for tx, record in self.log().items()}
 
 
+@observer
 class WatchedCoordinator(Coordinator):
     """Serves clients, and exposes its memory and its log to the pictures."""
 

@@ -18,6 +18,7 @@ from lessons.operations.gateway import HttpRequest, HttpResponse, RateLimit
 from lessons.operations.monitoring import MetricRegistry
 from lessons.operations.monitoring.messages import MetricsText, ScrapeMetrics
 from lessons.operations.tracing import TraceSpan
+from lessons.sim import observer
 from lessons.storage.distributed_sql import SqlServer
 from lessons.storage.distributed_sql.errors import StatementCancelled
 from lessons.storage.distributed_sql.sql.session import SqlConnection
@@ -65,6 +66,7 @@ class OneCoreSqlServer(SqlServer):
         self.reply(MetricsText(metrics.text()))
 
 
+@observer
 class WatchedShard(ShardServer):
     """Syncs before it answers a scrape, so the scrape's duration measures the disk."""
 
@@ -83,6 +85,7 @@ class WatchedShard(ShardServer):
             self.reply(MetricsText(MetricRegistry().text()))
 
 
+@observer
 class WatchedInstance(Instance):
     """Takes time to start, except while the system is being set up."""
 

@@ -11,7 +11,7 @@ from lessons.cases.click_billing import designs
 from lessons.minimal import message_queue as queue
 from lessons.minimal import stream_processing as stream
 from lessons.node import require
-from lessons.sim import Constant, Link, Simulation
+from lessons.sim import Constant, Link, Simulation, observer
 
 DAY = 12  # All times are in seconds.
 CLICKS = 36
@@ -65,6 +65,7 @@ class Billed(NamedTuple):
     transactions: int
 
 
+@observer
 class WatchedConsumer(designs.PlainConsumer):
     """Notes when it saves its offset."""
 
@@ -91,6 +92,7 @@ class Collector(queue.Producer):
             await self.produce(click)
 
 
+@observer
 class WatchedLedger(designs.Ledger):
     """Counts a ledger's transactions, including those that charge nothing."""
 
@@ -101,6 +103,7 @@ class WatchedLedger(designs.Ledger):
         super().on_charge(sender, request)
 
 
+@observer
 class WatchedSink(designs.BillingSink):
     """Notes when each charge is published."""
 

@@ -29,7 +29,7 @@ from lessons.dataflow.compute.study.view import (
     map_bars,
 )
 from lessons.minimal.compute import Heartbeat, Master, Pairs, Worker, run_map
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, observer, script
 
 BACKUP_AFTER = 1.4  # Seconds. A task normally takes one.
 
@@ -57,6 +57,7 @@ class AcceptsDuplicates(Master):
         pass
 
 
+@observer
 class WatchedMaster(Master):
     """Exposes a master's attempts and output to invariants and pictures."""
 
@@ -124,6 +125,7 @@ class WatchedMaster(Master):
         super().check_workers()
 
 
+@observer
 class WatchedWorker(Worker):
     """Exposes the map outputs that a worker stores."""
 

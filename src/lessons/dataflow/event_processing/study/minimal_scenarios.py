@@ -18,7 +18,7 @@ from lessons.minimal.event_processing import (
     Source,
     Stage,
 )
-from lessons.sim import Link, Simulation, Uniform
+from lessons.sim import Link, Simulation, Uniform, observer
 
 LOSSY = Link(Uniform(0.002, 0.1), loss=0.2, duplicate=0.2)
 
@@ -64,6 +64,7 @@ class ProducingSource(Source):
         return self.output.credit
 
 
+@observer
 class WatchedStage(Stage):
     """A stage that passes events on unchanged, and exposes its state."""
 

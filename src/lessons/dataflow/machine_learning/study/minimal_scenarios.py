@@ -20,7 +20,7 @@ from lessons.minimal.machine_learning import (
     Trainer,
     Vector,
 )
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation
+from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, observer
 
 if TYPE_CHECKING:
     from lessons.sim import State
@@ -74,6 +74,7 @@ class GathersInArrivalOrder(RingWorker):
         return tuple(value for chunk in chunks for value in chunk)
 
 
+@observer
 class WatchedTrainer(Trainer):
     """A mixin that exposes a node's progress to invariants and pictures."""
 

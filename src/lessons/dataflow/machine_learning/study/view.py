@@ -29,6 +29,7 @@ from lessons.dataflow.machine_learning.study.minimal_scenarios import (
 )
 from lessons.minimal import machine_learning as minimal
 from lessons.node import Node
+from lessons.sim import observer
 from lessons.trace import Changed
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -63,12 +64,14 @@ class Stepping(Node):
         return "{:.4f} + {:.4f} x".format(*SCALING.unscaled(self.state.weights))
 
 
+@observer
 class WatchedCoordinator(Stepping, RingCoordinator):
     """A coordinator that shows its checkpoint."""
 
     watched = ("step", "saved")
 
 
+@observer
 class WatchedServer(Stepping, ParameterServer):
     """A server that records its greatest staleness, and the line after each step."""
 
@@ -82,6 +85,7 @@ class WatchedServer(Stepping, ParameterServer):
         self.path += ((self.now, *SCALING.unscaled(self.state.weights)),)
 
 
+@observer
 class WatchedMember(Stepping, RingWorker):
     """A ring worker that reports any chunk from another generation or step."""
 

@@ -26,6 +26,7 @@ from lessons.sim import (
     Simulation,
     State,
     Uniform,
+    observer,
     script,
 )
 
@@ -34,6 +35,7 @@ STEADY = Link(Constant(0.005))
 PATIENCE = 4.0  # Seconds for which a check waits for progress.
 
 
+@observer
 class WatchedBroker(Broker):
     """Shows its log and role to the pictures and invariants."""
 
@@ -45,6 +47,7 @@ class WatchedBroker(Broker):
         return self.state.epoch
 
 
+@observer
 class WatchedController(Controller):
     """Shows the partition's state, without its ever-changing version."""
 
@@ -66,6 +69,7 @@ class WatchedController(Controller):
         return self.state.isr
 
 
+@observer
 class WatchedProducer(Producer):
     """Writes on request, or writes ``count`` records by itself."""
 
@@ -90,6 +94,7 @@ class WatchedProducer(Producer):
         operation.ok(offset)
 
 
+@observer
 class WatchedConsumer(Consumer):
     """Takes 0.1 seconds for each record, and adds it to the history."""
 

@@ -34,6 +34,7 @@ from lessons.sim import (
     Simulation,
     State,
     Uniform,
+    observer,
     script,
 )
 
@@ -46,12 +47,14 @@ TUNNEL = range(1200, 2600)
 SLOW_SOURCE = "1.45 pause s2; 1.85 resume s2"
 
 
+@observer
 class WatchedSource(Source):
     """A source whose progress appears in traces."""
 
     watched = ("epoch", "offset", "watermark")
 
 
+@observer
 class WatchedCounter(WindowCounter):
     """A counter whose state appears in traces."""
 
@@ -73,6 +76,7 @@ class WatchedCounter(WindowCounter):
         return tuple((name, tuple(items)) for name, items in self.blocked.items())
 
 
+@observer
 class WatchedSink(Sink):
     """A sink whose output appears in traces."""
 

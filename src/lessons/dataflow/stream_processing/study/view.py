@@ -20,6 +20,7 @@ from lessons.dataflow.stream_processing.runtime.messages import (
     CompleteCheckpoint,
     StreamBatch,
 )
+from lessons.sim import observer
 
 IN_TIME, BEHIND, WATERMARK, PANE = 0, 1, 2, 7  # The kinds of observation.
 
@@ -92,6 +93,7 @@ def worker_with(
     return variant(base, version.__name__, task_classes=task_classes)
 
 
+@observer
 class WatchedCheckpoints(CheckpointStore):
     """A store that shows the number of its latest complete checkpoint."""
 

@@ -24,7 +24,7 @@ from lessons.foundations.failure_detection.study.checks.invariants import (
     accurate,
 )
 from lessons.minimal.failure_detection import Ping, SwimNode, Update
-from lessons.sim import Constant, Simulation
+from lessons.sim import Constant, Simulation, observer
 from lessons.trace import Changed, Sent
 
 ALL_HEALTHY = (*INVARIANTS, accurate(*names(4)))
@@ -38,6 +38,7 @@ def _as_members(entries: tuple[Update, ...]) -> tuple[SwimMember, ...]:
     )
 
 
+@observer
 class WatchedMember(SwimNode):
     """Exposes the table in the full package's format, and the suspicion timers."""
 

@@ -11,13 +11,23 @@ from lessons.check import Sweep, invariant, log_uniform, with_mixin
 from lessons.foundations.merkle_trees.study.checks.invariants import Converged
 from lessons.minimal.merkle_trees import BucketTree, GetHashes, Item, Replica, Versions
 from lessons.node import TimedOut
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, State, Uniform
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    Nemesis,
+    Simulation,
+    State,
+    Uniform,
+    observer,
+)
 from lessons.trace import Noted, Sent
 
 KEYS = ("egg", "ham", "jam", "nut", "fig", "tea", "yam", "soy")  # two per bucket
 NEVER = 1e6  # A period so long that the replica compares only on request.
 
 
+@observer
 class WatchedReplica(Replica):
     """A replica that starts with ``keys``, takes requests and shows its state.
 

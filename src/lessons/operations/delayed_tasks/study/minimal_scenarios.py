@@ -25,7 +25,7 @@ from lessons.operations.delayed_tasks.study.checks.invariants import (
 )
 from lessons.operations.delayed_tasks.study.checks.observation import WatchedServer
 from lessons.operations.delayed_tasks.study.checks.workload import SHOP, STORE
-from lessons.sim import Constant, Link, Simulation, script
+from lessons.sim import Constant, Link, Simulation, observer, script
 
 MAIL_SERVICE = "mail"
 WORKERS = ("w1", "w2")
@@ -134,6 +134,7 @@ class InvoiceWorker(Worker):
         await super().execute(task)
 
 
+@observer
 class Inbox(MailService):
     """The mail service, with its inbox watched."""
 

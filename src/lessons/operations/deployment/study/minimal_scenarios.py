@@ -17,12 +17,13 @@ from lessons.operations.deployment.study.checks.invariants import (
     differs_from_desired,
     node_of,
 )
-from lessons.sim import Constant, Link, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, Nemesis, Simulation, observer, script
 
 #: Seconds by which the first instances are ready, so that requests can begin.
 BOOT = round(minimal.STARTUP + 2 * minimal.PERIOD + 0.4, 3)
 
 
+@observer
 class WatchedHost(minimal.Host):
     """A host that exposes the same fields to the invariants as a full slot."""
 

@@ -22,7 +22,7 @@ from lessons.operations.gateway.study.checks.workload import (
     CountsCalls,
     ShopUsers,
 )
-from lessons.sim import Constant, Exponential, Link, Nemesis, Simulation
+from lessons.sim import Constant, Exponential, Link, Nemesis, Simulation, observer
 
 SERVERS = ("s1", "s2", "s3", "s4")
 SERVICE_TIME = 0.1  # Seconds, on average.
@@ -69,6 +69,7 @@ class Users(ShopUsers):
     request_type = HttpRequest
 
 
+@observer
 class WatchedGateway(CountsCalls, Gateway):
     """The gateway, with the fields that pictures and invariants read."""
 

@@ -21,7 +21,7 @@ from lessons.operations.monitoring.study.checks.observation import (
     RuleResult,
 )
 from lessons.operations.monitoring.study.checks.workload import OnCall
-from lessons.sim import Constant, Link, Simulation, script
+from lessons.sim import Constant, Link, Simulation, observer, script
 
 STEADY = Link(Constant(0.01))
 FLAPPING = "0 a load 74 86; 599 a load 50; 725 crash b"
@@ -48,6 +48,7 @@ class Host(minimal.Target):
         self.loads = loads
 
 
+@observer
 class RecordedMonitor(minimal.Monitor, MonitorProbe):
     """Remembers the loads of hosts a and b, and any that it used without a reply."""
 
@@ -84,6 +85,7 @@ class RecordedMonitor(minimal.Monitor, MonitorProbe):
         return self.targets
 
 
+@observer
 class RecordedNotifier(minimal.Notifier, NotifierProbe):
     """Exposes the notification log and the saved outbox."""
 

@@ -17,7 +17,7 @@ from lessons.operations.scheduler.study.checks.invariants import (
 )
 from lessons.operations.scheduler.study.checks.observation import Board, board_of
 from lessons.operations.scheduler.study.checks.workload import ENDLESS
-from lessons.sim import Constant, Link, Simulation, script
+from lessons.sim import Constant, Link, Simulation, observer, script
 
 SAFETY = (NoOvercommit, OneResultPerTask)
 STEADY = Link(Constant(0.001))
@@ -63,6 +63,7 @@ class AcceptsLateReports(Scheduler):
         self.results[self.history[number - 1].spec.id] = number
 
 
+@observer
 class WatchedScheduler(Scheduler):
     """A mixin that exposes a minimal scheduler's state."""
 
@@ -93,6 +94,7 @@ class WatchedScheduler(Scheduler):
         return tuple(self.results.items())
 
 
+@observer
 class WatchedWorker(Worker):
     """A worker that exposes its attempts."""
 

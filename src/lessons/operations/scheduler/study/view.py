@@ -13,6 +13,7 @@ from lessons.operations.scheduler.client import SchedulerAnswer, SchedulerReques
 from lessons.operations.scheduler.drf import added
 from lessons.operations.scheduler.study.checks.invariants import runs_of
 from lessons.operations.scheduler.study.checks.observation import Board, board_of
+from lessons.sim import observer
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -32,6 +33,7 @@ from lessons.viz.draw import (
 TONES = {"alice": 0, "bob": 1}
 
 
+@observer
 class WatchedBook:
     """A mixin that watches counts, so that invariants run whenever they change."""
 
@@ -46,6 +48,7 @@ class WatchedBook:
         )
 
 
+@observer
 class WatchedPool(WatchedBook):
     """A mixin that also watches the allocation of resources."""
 
@@ -57,6 +60,7 @@ class WatchedPool(WatchedBook):
         return board_of(self)
 
 
+@observer
 class WatchedBars(WatchedBook):
     """A mixin that also watches the start and end of each attempt."""
 

@@ -11,9 +11,10 @@ from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.service_registry.study.checks.common import STEADY, shops
 from lessons.operations.service_registry.study.checks.invariants import INVARIANTS
 from lessons.operations.service_registry.study.checks.workload import Buy, Sold
-from lessons.sim import Link, Simulation
+from lessons.sim import Link, Simulation, observer
 
 
+@observer
 class WatchedRegistry(minimal.Registry):
     """The minimal registry, with the fields that pictures and invariants read."""
 
@@ -86,6 +87,7 @@ class Shop(minimal.Instance):
         self.has_database = not self.has_database
 
 
+@observer
 class WatchedClient(minimal.DiscoveryClient):
     """The minimal client, with the fields that pictures and invariants read."""
 

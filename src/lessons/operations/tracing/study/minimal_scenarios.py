@@ -22,7 +22,7 @@ from lessons.operations.tracing.study.checks.workload import (
     TracedCustomer,
 )
 from lessons.operations.tracing.study.view import SpanBar
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, observer, script
 
 if TYPE_CHECKING:
     from lessons.sim import State
@@ -55,6 +55,7 @@ def record(span: minimal.Span) -> SpanRecord:
     )
 
 
+@observer
 class RecordingTracer(minimal.Tracer):
     """Tells its service about every span, sampled or not."""
 
@@ -99,6 +100,7 @@ class ShopService(minimal.Service):
             await self.call(MAIL, order, timeout=5.0)
 
 
+@observer
 class WatchedService(ShopService):
     """Shows its spans and counters."""
 
@@ -123,6 +125,7 @@ class WatchedService(ShopService):
         return self.exporter.dropped
 
 
+@observer
 class WatchedCollector(minimal.Collector):
     """Shows the stored spans, and the number that are waiting for a decision."""
 

@@ -15,6 +15,7 @@ from lessons.operations.tracing.study.checks.workload import (
     TracedOrder,
     TracedReply,
 )
+from lessons.sim import observer
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -41,6 +42,7 @@ class SpanBar:
     ok: bool
 
 
+@observer
 class WatchedCollector(TraceCollector):
     """Shows the full collector's stored spans, and how many await a decision."""
 

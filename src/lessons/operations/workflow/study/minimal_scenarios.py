@@ -13,7 +13,7 @@ from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.workflow.study.checks.invariants import DURABLE, ChargedOnce
 from lessons.operations.workflow.study.checks.workload import NewOrderProgram
 from lessons.operations.workflow.study.programs import program_of
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, script
+from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, observer, script
 
 ORDER_ID = "order-7"
 STEPS = "reserve,1,charge,ship"
@@ -63,6 +63,7 @@ def activity(name: str) -> minimal.Activity:
     return run
 
 
+@observer
 class Service(minimal.HistoryService):
     """The minimal service, with its histories recorded in the trace."""
 
@@ -111,6 +112,7 @@ class ShopWorker(minimal.Worker):
         return len(history) // 2
 
 
+@observer
 class WatchedFromTop(ShopWorker):
     """Shows the line of a worker that advances by one line in each workflow task."""
 

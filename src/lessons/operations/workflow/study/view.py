@@ -8,6 +8,7 @@ from lessons.minimal import workflow as minimal
 from lessons.operations.workflow.history import AWAITED_COMMANDS, CANCELLATIONS, RESULTS
 from lessons.operations.workflow.study.checks.workload import NewOrderProgram
 from lessons.operations.workflow.study.minimal_scenarios import ORDER_ID, Charge
+from lessons.sim import observer
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
 from lessons.viz.draw import (
@@ -38,6 +39,7 @@ class HistorySizes:
         )
 
 
+@observer
 class WatchedOrders:
     """A mixin that shows the state and commands of the full service's workflows."""
 

@@ -22,7 +22,7 @@ from lessons.partitioning.peer_to_peer.study.checks.common import (
     addresses,
 )
 from lessons.partitioning.peer_to_peer.study.checks.invariants import LiveContactsKept
-from lessons.sim import Simulation, State
+from lessons.sim import Simulation, State, observer
 
 #: The peers of the running example, in the order in which they met each other.
 NAMES = ("dan", "val", "bob", "ann", "pam", "fay", "kim", "ned", "max")
@@ -43,6 +43,7 @@ class Settled(Peer):
                 self.table.add(address)
 
 
+@observer
 class WatchedPeer(Settled):
     """A peer that performs scripted operations, and records them for display.
 

@@ -27,6 +27,7 @@ from lessons.sim import (
     Simulation,
     State,
     Uniform,
+    observer,
     script,
 )
 from lessons.sim.world import World
@@ -68,12 +69,14 @@ class Delete:
     key: str
 
 
+@observer
 class WatchedManager(ConfigManager):
     """Shows the map to pictures and invariants."""
 
     watched = ("shards",)
 
 
+@observer
 class WatchedServer(Server):
     """Shows the stored values, and the entry of the cart's shard."""
 
@@ -104,6 +107,7 @@ class WatchedServer(Server):
         self.show()
 
 
+@observer
 class WatchedClient(StoreClient):
     """Records its operations. ``steps`` counts their calls and returns."""
 

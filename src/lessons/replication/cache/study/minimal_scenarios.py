@@ -25,7 +25,16 @@ from lessons.replication.cache.study.checks.invariants import (
     WithinCapacity,
 )
 from lessons.replication.cache.study.checks.workload import PriceOperation
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    Nemesis,
+    Simulation,
+    Uniform,
+    observer,
+    script,
+)
 
 KEY = "price"
 PAGE_KEYS = (KEY, "title", "stock")
@@ -43,6 +52,7 @@ class Expiring:
     expires: float
 
 
+@observer
 class WatchedDatabase(Database):
     """Shows the price and the number of queries to the pictures."""
 
@@ -111,6 +121,7 @@ class SlowDatabase(WatchedDatabase):
         super().on_update(sender, request)
 
 
+@observer
 class WatchedCache(CacheNode):
     """Shows the price's entry and lease to the pictures, and the bytes left."""
 
@@ -146,6 +157,7 @@ class WatchedCache(CacheNode):
         return self.capacity - sum(entry.size for entry in self.cache.entries.values())
 
 
+@observer
 class WatchedClient(CacheAsideClient):
     """Reads and writes on request, and records its operations for the invariants."""
 

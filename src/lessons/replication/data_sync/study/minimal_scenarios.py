@@ -15,12 +15,13 @@ from lessons.replication.data_sync.study.minimal_invariants import (
     NoResurrection,
     UserEdit,
 )
-from lessons.sim import Constant, Link, Simulation
+from lessons.sim import Constant, Link, Simulation, observer
 
 DEVICES = ("laptop", "phone", "tablet")
 INVARIANTS = (NoLostEdits, NoResurrection, Convergence)
 
 
+@observer
 class WatchedReplica(Replica):
     """Carries out a user's commands, and keeps a log of the edits."""
 

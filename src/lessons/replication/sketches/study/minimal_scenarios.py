@@ -9,7 +9,7 @@ from typing import Any, Self, cast
 
 from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal import sketches as minimal
-from lessons.sim import Link, Nemesis, Simulation, State, Uniform
+from lessons.sim import Link, Nemesis, Simulation, State, Uniform, observer
 
 SERVERS = ("s1", "s2", "s3")
 VISITORS = ("alice", "bob", "carol", *(f"u{number}" for number in range(1, 58)))
@@ -36,6 +36,7 @@ class DistinctCount:
         self.cells = [self.count() + other.count()]
 
 
+@observer
 class WatchedServer(minimal.Server):
     """A server that exposes its events and its sketch to pictures and invariants."""
 
@@ -72,6 +73,7 @@ class WebServer(WatchedServer):
             self.add(item)
 
 
+@observer
 class WatchedAggregator(minimal.Aggregator):
     """An aggregator that exposes its merged sketch to pictures and invariants."""
 

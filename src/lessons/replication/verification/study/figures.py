@@ -12,6 +12,7 @@ from lessons.minimal.verification import (
     shrink,
 )
 from lessons.replication.verification.study.histories import History, describe
+from lessons.sim import observer
 from lessons.viz.draw import (
     Animation,
     Arrow,
@@ -48,6 +49,7 @@ def architecture() -> Figure:
     )
 
 
+@observer
 class WatchedChecker(Checker):
     """Records a sentence and a partial order whenever the search takes a step."""
 

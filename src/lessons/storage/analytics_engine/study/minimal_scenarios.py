@@ -16,7 +16,7 @@ from lessons.minimal.analytics_engine import (
     Worker,
     row_groups,
 )
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform
+from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, observer
 from lessons.storage.analytics_engine.study.checks.invariants import (
     TaskOutputsCountOnce,
 )
@@ -50,6 +50,7 @@ class AcceptsDuplicates(Coordinator):
         return output.stage == self.stage
 
 
+@observer
 class WatchedCoordinator(Coordinator):
     """Submits a query when it starts, and shows its state to the invariants."""
 

@@ -22,7 +22,7 @@ from lessons.minimal.distributed_sql import (
 )
 from lessons.minimal.isolation import Oracle
 from lessons.node import Node, TimedOut
-from lessons.sim import Constant, Link, LogNormal, Simulation, State, script
+from lessons.sim import Constant, Link, LogNormal, Simulation, State, observer, script
 
 OWNERS = {1: "alice", 2: "bob", 3: "bob", 4: "carol"}
 TOTAL = 400
@@ -46,6 +46,7 @@ LONG_PAUSE = f"{TRANSFER}; 0.095 pause n1; 0.2 resume n1"
 Request = tuple[Any, ...]
 
 
+@observer
 class WatchedShard(Shard):
     """A shard that shows its data, and how it ended each prepared transaction."""
 

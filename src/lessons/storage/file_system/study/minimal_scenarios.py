@@ -35,6 +35,7 @@ from lessons.sim import (
     Network,
     Simulation,
     State,
+    observer,
     script,
 )
 from lessons.storage.file_system.study.checks.common import ClientsFinish
@@ -62,6 +63,7 @@ def as_text(data: bytes) -> str:
     return data.decode(errors="replace").replace("\0", "·")
 
 
+@observer
 class WatchedMaster(Master):
     """A master that shows its metadata to figures and invariants."""
 
@@ -73,6 +75,7 @@ class WatchedMaster(Master):
         return {chunk.handle: chunk.version for chunk in self.chunks.values()}
 
 
+@observer
 class WatchedServer(ChunkServer):
     """A chunkserver with the fields that the full package's invariants read."""
 
@@ -135,6 +138,7 @@ class User(FileClient):
         operation.ok(as_text(data))
 
 
+@observer
 class AuditedUser(User):
     """A user that shows its finished reads and its progress with writes."""
 

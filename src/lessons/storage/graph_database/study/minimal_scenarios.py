@@ -26,7 +26,16 @@ from lessons.minimal.graph_database import (
     hash_partition,
 )
 from lessons.node import TimedOut, message
-from lessons.sim import Constant, Link, LogNormal, Nemesis, Simulation, State, Uniform
+from lessons.sim import (
+    Constant,
+    Link,
+    LogNormal,
+    Nemesis,
+    Simulation,
+    State,
+    Uniform,
+    observer,
+)
 from lessons.storage.graph_database.study.checks.workload import NAMES, PEOPLE, SERVERS
 
 EDGES = [(NAMES[e.source], NAMES[e.target]) for person in PEOPLE for e in person.out]
@@ -108,6 +117,7 @@ class Query:
     milliseconds: int = 0
 
 
+@observer
 class WatchedShard(Shard):
     """Shows which vertices it stores."""
 
@@ -119,6 +129,7 @@ class WatchedShard(Shard):
         return tuple(id for id in self.graph if self.owners[id] == self.name)
 
 
+@observer
 class WatchedCoordinator(Coordinator):
     """Runs traversals on request, and shows the progress of the latest."""
 

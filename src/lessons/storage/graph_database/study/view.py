@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from typing import Any
 
 from lessons.minimal.graph_database import Fetch, Records, breadth_first
+from lessons.sim import observer
 from lessons.storage.graph_database import (
     GraphFailed,
     GraphQuery,
@@ -132,6 +133,7 @@ def draw_traversal(moment: Moment) -> Content:
     return side_by_side(alice, shards, people(tones, edges))
 
 
+@observer
 class WatchedShard(GraphShard):
     """A shard that shows its people, their adjacency lists and its locks."""
 
@@ -222,6 +224,7 @@ def draw_shards(moment: Moment) -> Content:
     return Column([Row(stored_shards(moment), gap=4), draw_stored_graph(moment)])
 
 
+@observer
 class WatchedWorker(SuperstepWorker):
     """A worker that also shows its latest checkpoint."""
 

@@ -20,6 +20,7 @@ from lessons.sim import (
     Nemesis,
     Simulation,
     Uniform,
+    observer,
     script,
 )
 from lessons.storage.object_store.study.checks import invariants
@@ -72,6 +73,7 @@ def versions_by_checksum() -> dict[int, str]:
     }
 
 
+@observer
 class WatchedDisk(minimal.StorageNode):
     """Shows its fragments, and damages them on request."""
 
@@ -98,6 +100,7 @@ class WatchedDisk(minimal.StorageNode):
         self.disk.sync()
 
 
+@observer
 class WatchedMetadata(minimal.MetadataServer):
     """Shows the epoch, and the version to which the key refers."""
 
@@ -110,6 +113,7 @@ class WatchedMetadata(minimal.MetadataServer):
         return versions_by_checksum().get(record.checksums[0], "") if record else ""
 
 
+@observer
 class WatchedClient(minimal.StoreClient):
     """Puts and gets the report on request, and records a history."""
 

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from functools import cache
 
+from lessons.sim import observer
 from lessons.storage.object_store import MetadataServer, erasure_code
 from lessons.storage.object_store.data.blobs import etag_of
 from lessons.storage.object_store.settings import CLASSES
@@ -32,6 +33,7 @@ def known_fragments() -> dict[bytes, tuple[str, str]]:
     return known
 
 
+@observer
 class WatchedDisk(FaultyStorageNode):
     """A disk that shows its fragments."""
 
@@ -45,6 +47,7 @@ class WatchedDisk(FaultyStorageNode):
         return {content: (label, TONES.get(content, 1)) for content, label in found}
 
 
+@observer
 class WatchedMetadata(MetadataServer):
     """A metadata server that shows its keys."""
 

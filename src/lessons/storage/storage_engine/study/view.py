@@ -7,6 +7,7 @@ from itertools import pairwise
 from typing import Any, ClassVar
 
 from lessons.node import ErrorReply
+from lessons.sim import observer
 from lessons.storage.storage_engine import WriteBatch
 from lessons.storage.storage_engine.levels import Levels
 from lessons.storage.storage_engine.server import (
@@ -71,6 +72,7 @@ class OpenEngine(EngineServer):
         return self._rows
 
 
+@observer
 class WatchedEngine(OpenEngine):
     """An engine server that also records its log, for drawing."""
 

@@ -8,6 +8,7 @@ from math import cos, pi, sin
 from typing import Any
 
 from lessons.node import ErrorReply
+from lessons.sim import observer
 from lessons.storage.time_series import SeriesServer
 from lessons.storage.time_series.cluster import messages
 from lessons.storage.time_series.model.labels import NAME
@@ -66,6 +67,7 @@ def times_of(runs: Runs) -> set[int]:
     return {time for first, last in runs for time in range(first, last + 1, INTERVAL)}
 
 
+@observer
 class WatchedSeriesServer(SeriesServer):
     """A server that shows which samples it has."""
 

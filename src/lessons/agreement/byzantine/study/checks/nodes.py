@@ -21,6 +21,7 @@ from lessons.minimal.byzantine import (
     Vote,
 )
 from lessons.node import Client
+from lessons.sim import observer
 
 Payment = Literal["pay Bob", "pay Carol"]
 #: Alice has signed two payments of the same coin. Only the first in the log counts.
@@ -30,6 +31,7 @@ PAYMENTS = {
 }
 
 
+@observer
 class Correct(Replica):
     """Shows the invariants the state of a replica that they must judge."""
 
@@ -41,6 +43,7 @@ class Correct(Replica):
         return tuple(each.proposal.subject for each in self.prepared.values())
 
 
+@observer
 class WatchedReplica(Correct):
     """Also shows what the pictures need about slot 0."""
 

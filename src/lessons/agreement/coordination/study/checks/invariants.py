@@ -15,7 +15,7 @@ from lessons.agreement.coordination.znodes import DATA, counts, path_of
 from lessons.agreement.replicated_kv import prefix_end
 from lessons.check import invariant
 from lessons.node import message
-from lessons.sim import Simulation, State
+from lessons.sim import Simulation, State, observer
 
 Nodes = tuple[tuple[str, str | bytes, int], ...]  # path, data and owner of each
 Changes = tuple[tuple[str, int], ...]  # path and revision of each
@@ -67,6 +67,7 @@ def faults_at(
     )
 
 
+@observer
 class Audited(TreeServer):
     """A mixin that exposes a server's tree without changing its behaviour."""
 

@@ -27,17 +27,19 @@ from lessons.minimal.isolation import (
     Transaction,
     shard_of,
 )
-from lessons.sim import Constant, Link, LogNormal, Simulation, Uniform, script
+from lessons.sim import Constant, Link, LogNormal, Simulation, Uniform, observer, script
 
 Design = type[Shard] | type[LockingShard]
 
 
+@observer
 class WatchedOracle(Oracle):
     """Exposes the last timestamp."""
 
     watched = ("time",)
 
 
+@observer
 class WatchedShard(Shard):
     """Exposes the versions and the prepared writes."""
 

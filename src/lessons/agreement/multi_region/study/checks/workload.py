@@ -16,6 +16,7 @@ from lessons.agreement.multi_region.routing import UserOrigin
 from lessons.agreement.multi_region.session import DIRECTORY_TTL
 from lessons.agreement.replicated_kv import KVServer
 from lessons.node import Client, OutcomeUnknown, Rejected, RequestId
+from lessons.sim import observer
 
 SHOWN = 200  # The number of log entries that figures display.
 
@@ -109,6 +110,7 @@ class RegionUser(Client):
         self.occupied = False
 
 
+@observer
 class WatchedRegion(RegionNode):
     """A mixin that exposes the log and delays replication by ``lag`` seconds."""
 

@@ -6,10 +6,12 @@ from lessons.agreement.paxos import MultiPaxosClient, MultiPaxosServer
 from lessons.check.observing import last_observed
 from lessons.minimal.paxos import Accept, Acceptor, Proposer, Reject, Vote
 from lessons.node import RpcError
+from lessons.sim import observer
 
 CUSTOMERS = {"p1": "Alice", "p2": "Bob", "p3": "Carol"}
 
 
+@observer
 class WatchedVoter(Acceptor):
     """Also records every vote. The algorithm never reads this record."""
 
@@ -29,6 +31,7 @@ class WatchedVoter(Acceptor):
         super().save(promised, vote)
 
 
+@observer
 class WatchedAcceptor(WatchedVoter):
     """Also records every promise and rejected Accept, for the pictures."""
 
@@ -71,6 +74,7 @@ class ExploredAcceptor(WatchedVoter):
             super().reply(message)
 
 
+@observer
 class WatchedProposer(Proposer):
     """Proposes on request, and records its inputs."""
 

@@ -16,10 +16,12 @@ from lessons.check import with_mixin
 from lessons.check.observing import last_observed
 from lessons.minimal import raft as minimal
 from lessons.node import Timer
+from lessons.sim import observer
 
 PICTURE_FIELDS = ("next", "match", "timer", "tally")
 
 
+@observer
 class Watched(Raft):
     """Exposes the full server's election timer, votes and replication progress."""
 
@@ -57,6 +59,7 @@ class Watched(Raft):
             self.election_timeout()
 
 
+@observer
 class WatchedServer(minimal.RaftServer):
     """Exposes the minimal server's state under the same names as the full server's.
 

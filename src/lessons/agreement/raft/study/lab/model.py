@@ -9,6 +9,7 @@ from lessons.agreement.raft.study.checks.workload import Operator
 from lessons.agreement.raft.study.minimal_scenarios import Writer
 from lessons.minimal.raft import RaftServer, Role
 from lessons.node import message
+from lessons.sim import observer
 
 
 @message
@@ -19,6 +20,7 @@ class Applied:
     command: str
 
 
+@observer
 class WatchedByAlice(RaftServer):
     """Reports inherited writes once they are applied, as a watch on the log would."""
 

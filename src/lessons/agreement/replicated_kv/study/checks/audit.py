@@ -15,6 +15,7 @@ from lessons.agreement.replicated_kv.state_machine import KVMachine
 from lessons.agreement.replicated_kv.validation import Limits
 from lessons.check import variant
 from lessons.node import ImmutableList
+from lessons.sim import observer
 
 if TYPE_CHECKING:
     Base = KVServer
@@ -82,6 +83,7 @@ SHOWN = (
 )
 
 
+@observer
 class Audited(Base):
     """A mixin that exposes a server's audit log to invariants."""
 

@@ -15,7 +15,7 @@ from lessons.capstone.user_service.study.checks.invariants import (
 from lessons.check import invariant
 from lessons.operations.autoscaling import ScalingPolicy, UsageTarget
 from lessons.operations.delayed_tasks import Claim
-from lessons.sim import Simulation, State
+from lessons.sim import Simulation, State, observer
 
 if TYPE_CHECKING:
     from lessons.sim.world import World
@@ -24,6 +24,7 @@ if TYPE_CHECKING:
 EAGER_SCALING = ScalingPolicy("users", (UsageTarget("requests", 0.1, "average"),), 2, 3)
 
 
+@observer
 class WatchedRelay(OutboxRelay):
     """Exposes the lock under which it last relayed events."""
 
@@ -34,6 +35,7 @@ class WatchedRelay(OutboxRelay):
         await super().lead(lock)
 
 
+@observer
 class WatchedMailer(FollowUpMailer):
     """Records when each user's task first ran."""
 

@@ -21,6 +21,7 @@ from lessons.foundations.clocks import (
 )
 from lessons.minimal import clocks as minimal
 from lessons.node import Node, TimedOut, message
+from lessons.sim import observer
 
 # A chat
 
@@ -28,6 +29,7 @@ from lessons.node import Node, TimedOut, message
 ClockFactory = Callable[["WatchedChat"], Any]
 
 
+@observer
 class WatchedChat(minimal.ChatNode):
     """The minimal chat with a choice of clock, and its state exposed for pictures."""
 
@@ -210,6 +212,7 @@ class Branch(SnapshotNode):
             self.counted += (sum(cut.states.values()) + in_flight,)
 
 
+@observer
 class MinimalBranch(minimal.Branch):
     """The minimal branch, with its state exposed for pictures and invariants."""
 

@@ -1,8 +1,10 @@
 """Extra watched fields for the pictures of the minimal counter."""
 
 from lessons.minimal.simulation import Counter
+from lessons.sim import observer
 
 
+@observer
 class WatchedCounter(Counter):
     """Also shows the deduplication table, and the total that was last written."""
 

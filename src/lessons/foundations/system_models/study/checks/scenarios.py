@@ -25,7 +25,15 @@ from lessons.minimal.system_models import (
     ReliableBroadcast,
     Update,
 )
-from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
+from lessons.sim import (
+    Constant,
+    DiskModel,
+    Link,
+    Nemesis,
+    Simulation,
+    Uniform,
+    observer,
+)
 from lessons.trace import Sent
 
 NODES = ("server", "shop1", "shop2", "shop3")
@@ -33,6 +41,7 @@ LOSSY = Link(Uniform(0.001, 0.02), loss=0.2, duplicate=0.05)
 Broadcast = type[BestEffortBroadcast]
 
 
+@observer
 class WatchedAccount(Account):
     """Shows the balance to the invariants."""
 
@@ -117,6 +126,7 @@ def account_outage(seed: int) -> Simulation:
     return sim
 
 
+@observer
 class WatchedBroadcast(BestEffortBroadcast):
     """Shows the state of any of the three algorithms to checks and pictures."""
 

@@ -5,6 +5,7 @@ from __future__ import annotations
 from lessons.minimal.delayed_tasks import QueueServer
 from lessons.node import message
 from lessons.operations.delayed_tasks import TaskRecord, TaskState, TaskStore
+from lessons.sim import observer
 
 STATES = {
     TaskState.WAITING: "scheduled",
@@ -58,6 +59,7 @@ def card_of(record: TaskRecord) -> Card:
     )
 
 
+@observer
 class WatchedStore(TaskStore):
     """The full store, with its tasks watched."""
 
@@ -70,6 +72,7 @@ class WatchedStore(TaskStore):
         return tuple(map(card_of, records))
 
 
+@observer
 class WatchedServer(QueueServer):
     """The minimal server, with its tasks watched."""
 

@@ -19,6 +19,7 @@ from lessons.operations.edge import (
     MqttMessage,
 )
 from lessons.operations.edge.shadow import Document
+from lessons.sim import observer
 
 SENSOR = "sensor"
 GATEWAY = "gateway"
@@ -32,6 +33,7 @@ def value_of(payload: bytes) -> int:
     return int(json.loads(payload)["value"])
 
 
+@observer
 class WatchedNode(Node):
     """Exposes the readings that a node stores and the number that it has dropped."""
 
@@ -116,6 +118,7 @@ class EdgeSensor(WatchedNode, EdgeDevice):
         self.uplink.flush()
 
 
+@observer
 class WatchedGateway(WatchedNode, EdgeGateway):
     """The sensor's gateway."""
 
@@ -125,6 +128,7 @@ class WatchedGateway(WatchedNode, EdgeGateway):
         super().__init__(CLOUD, [SENSOR], keep_alive=1, max_queued=max_queued)
 
 
+@observer
 class WatchedCloud(WatchedNode, CloudBroker):
     """A cloud broker that logs every delivery of a reading, including duplicates."""
 

@@ -18,7 +18,7 @@ from lessons.operations.gateway import (
     Route,
     Upstream,
 )
-from lessons.sim import Exponential
+from lessons.sim import Exponential, observer
 
 REGISTRIES = ("registry",)
 SHOP = "shop"
@@ -97,6 +97,7 @@ class UsesLoadReports(Balancer):
         return self.reports.get(server.id, 0)
 
 
+@observer
 class CountsCalls(Node):
     """Mixin that exposes either gateway's calls to the invariants.
 

@@ -15,6 +15,7 @@ from lessons.operations.gateway.study.minimal_scenarios import (
     UnlimitedBudget,
     small_shop,
 )
+from lessons.sim import observer
 
 DURATION = 3  # Seconds.
 DEADLINE = 1.0  # Seconds for which a user waits.
@@ -50,6 +51,7 @@ class Sample(NamedTuple):
     budget: float | None
 
 
+@observer
 class RecordsCalls(Gateway):
     """Mixin that keeps what the picture needs."""
 

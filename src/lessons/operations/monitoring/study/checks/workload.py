@@ -38,6 +38,7 @@ from lessons.operations.monitoring.study.checks.observation import (
     RuleResult,
 )
 from lessons.operations.monitoring.study.transports import UrlExporter
+from lessons.sim import observer
 from lessons.storage.time_series import BadQuery, Labels, SeriesStore
 
 
@@ -187,6 +188,7 @@ class RecordingStore(SeriesStore):
         return found
 
 
+@observer
 class WatchedMonitor(Monitor, MonitorProbe):
     """A monitor that exposes the time of its last evaluation."""
 
@@ -246,6 +248,7 @@ class WatchedMonitor(Monitor, MonitorProbe):
         self.store.failing_until = round(1000 * (self.now + seconds))
 
 
+@observer
 class WatchedAlertManager(AlertManager, NotifierProbe):
     """An alert manager that exposes the sizes of its notification log and outboxes."""
 

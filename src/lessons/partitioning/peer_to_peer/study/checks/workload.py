@@ -13,8 +13,10 @@ from lessons.partitioning.peer_to_peer.messages import FindNode, PeerReply, Ping
 from lessons.partitioning.peer_to_peer.node_lookup import NoPeers
 from lessons.partitioning.peer_to_peer.options import DAY
 from lessons.partitioning.peer_to_peer.routing_table import STALE_AFTER
+from lessons.sim import observer
 
 
+@observer
 class WatchedPeer(Peer):
     """A peer that performs scripted operations and records data for the invariants.
 

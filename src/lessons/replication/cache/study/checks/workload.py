@@ -15,6 +15,7 @@ from lessons.replication.cache import (
     LoadingCache,
     SingleFlight,
 )
+from lessons.sim import observer
 
 DATABASE = "database"
 
@@ -100,6 +101,7 @@ class PriceDatabase(Node):
         self.reply(row)
 
 
+@observer
 class WatchedCache(CacheServer):
     """A cache server that displays its entries and leases."""
 

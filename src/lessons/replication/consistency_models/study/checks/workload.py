@@ -15,19 +15,21 @@ from lessons.minimal.consistency_models import (
 from lessons.node import Client, Lock, RpcError, TimedOut
 from lessons.replication.consistency_models import ShardedClient
 from lessons.replication.consistency_models.study.checks.invariants import Completed
-from lessons.sim import Simulation
+from lessons.sim import Simulation, observer
 
 CLIENTS = ("alice", "bob", "carol")
 OPERATIONS_PER_CLIENT = 8
 T = TypeVar("T", bound=int | str | None)
 
 
+@observer
 class WatchedLeader(Leader):
     """Shows the log to invariants and pictures."""
 
     watched = ("log",)
 
 
+@observer
 class WatchedFollower(Follower):
     """Shows the log, and the leader from which it is copied."""
 
@@ -42,6 +44,7 @@ class SlowToApply(Follower):
         self.after(0.7, super().on_append, sender, append)
 
 
+@observer
 class Recorder(Client):
     """Performs operations one at a time, and records them in the history."""
 
@@ -78,6 +81,7 @@ class Recorder(Client):
         return result
 
 
+@observer
 class WatchedClient(Recorder, SessionClient):
     """Records its operations on the minimal store, and performs them on request."""
 
@@ -98,6 +102,7 @@ class WatchedClient(Recorder, SessionClient):
         await self.in_turn(lambda: self.get(key, replica))
 
 
+@observer
 class WatchedShardedClient(Recorder, ShardedClient):
     """Uses the sharded store on request."""
 

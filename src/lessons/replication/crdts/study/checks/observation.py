@@ -22,6 +22,7 @@ from lessons.replication.crdts.replica import Log
 from lessons.replication.crdts.study.checks.naive import UnionSet
 from lessons.replication.crdts.study.checks.provenance import Provenance, UnknownUpdates
 from lessons.replication.crdts.study.checks.workload import SetCommands
+from lessons.sim import observer
 
 #: The name of the specification that each type is checked against.
 KIND_OF: dict[type, str] = {
@@ -50,6 +51,7 @@ class MergeRecord:
     remote: Any
 
 
+@observer
 class WatchedReplica(Replica):
     """A minimal replica that shows its updates and merges to the simulator."""
 

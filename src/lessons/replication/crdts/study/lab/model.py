@@ -15,6 +15,7 @@ from lessons.replication.crdts.study.checks.observation import (
 )
 from lessons.replication.crdts.text.rga import RgaText
 from lessons.replication.crdts.validation import Dot
+from lessons.sim import observer
 
 OTHER = {"alice": "bob", "bob": "alice"}
 COURIER = "carol"  # Her device has no network, but can meet either of the others.
@@ -251,6 +252,7 @@ class Sender(Node):
         self.announce()
 
 
+@observer
 class WatchedDevice(Sender, WatchedReplica):
     """A minimal replica that gossips after updates, instead of periodically.
 

@@ -12,7 +12,7 @@ from lessons.check import variant
 from lessons.node import MemoryDisk
 from lessons.partitioning.sharding import Shard, ShardMap
 from lessons.partitioning.sharding.records import Version
-from lessons.sim import Constant, Link, Simulation
+from lessons.sim import Constant, Link, Simulation, observer
 from lessons.sim.world import World
 from lessons.storage.distributed_sql import (
     SqlLimits,
@@ -76,6 +76,7 @@ class SqlLedger:
     commit_times: dict[str, int] = field(default_factory=dict)
 
 
+@observer
 class WatchedNode:
     """The state that all servers of one simulation share."""
 
@@ -85,6 +86,7 @@ class WatchedNode:
     layout: ClassVar[ShardMap]
 
 
+@observer
 class WatchedShard(WatchedNode, SqlShard):
     """A shard server that starts with its initial rows at timestamp 0."""
 
@@ -161,6 +163,7 @@ def describe_version(key: bytes, value: bytes | None, status: str) -> str:
     return f"row {decode_key(key)[1]}: {shown} {status}"
 
 
+@observer
 class WatchedServer(WatchedNode, SqlServer):
     """A SQL server that starts with the initial shard map and schema."""
 
@@ -176,6 +179,7 @@ class WatchedServer(WatchedNode, SqlServer):
         ]
 
 
+@observer
 class WatchedTransaction(SqlTransaction):
     """A transaction that records which commits it is obliged to see."""
 

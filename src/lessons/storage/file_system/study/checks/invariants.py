@@ -7,7 +7,7 @@ from typing import ClassVar, NamedTuple
 from zlib import crc32
 
 from lessons.check import invariant
-from lessons.sim import Simulation, State
+from lessons.sim import Simulation, State, observer
 from lessons.storage.file_system.chunks import (
     FILE_PREFIX,
     MISSING,
@@ -46,6 +46,7 @@ def preview(data: bytes) -> str:
     return text or "empty"
 
 
+@observer
 class AuditedChunkServer(ChunkServer):
     """A chunkserver that exposes its state to the invariants.
 
@@ -89,6 +90,7 @@ class AuditedChunkServer(ChunkServer):
         return data
 
 
+@observer
 class DisplayedChunkServer(AuditedChunkServer):
     """An audited chunkserver that also shows its replicas in figures."""
 
@@ -106,6 +108,7 @@ class DisplayedChunkServer(AuditedChunkServer):
         }
 
 
+@observer
 class AuditedMaster(Master):
     """A master that exposes defects in its directory tree."""
 

@@ -24,6 +24,7 @@ from lessons.lab import (
     handle,
 )
 from lessons.minimal.vector_database import Hnsw, Vector, brute_force
+from lessons.sim import observer
 from lessons.storage.vector_database.study.minimal_naive import (
     FilteredSearchIsComplete,
     FiltersAfterwards,
@@ -38,6 +39,7 @@ EXTENT = 125
 HARD_QUERY = (80, 60)
 
 
+@observer
 class WatchedHnsw(Hnsw):
     """Records each node that a search expands, with its layer."""
 
