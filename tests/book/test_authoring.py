@@ -2,9 +2,21 @@
 
 from __future__ import annotations
 
+from itertools import product
+from pathlib import Path
+
 import pytest
 
-from tools.notebooks.files import Notebook, all_notebooks, read, source_of, tags_of
+from tools.notebooks.execute import prepared
+from tools.notebooks.files import (
+    NOTEBOOKS,
+    Notebook,
+    all_notebooks,
+    read,
+    source_of,
+    tags_of,
+    write,
+)
 from tools.notebooks.links import (
     BIBLIOGRAPHY,
     bibliography_page,
@@ -12,7 +24,8 @@ from tools.notebooks.links import (
     curriculum,
     expand,
 )
-from tools.notebooks.listings import problems_of_listings, refresh
+from tools.notebooks.listings import problems_of_listings, refresh, selector_of
+from tools.notebooks.rules import problems_in
 from tools.notebooks.shape import SECTIONS, problems_of_prerequisites, problems_of_shape
 from tools.notebooks.text import from_text, to_text
 
@@ -45,17 +58,41 @@ def test_text_becomes_cells_and_back() -> None:
     assert to_text(notebook) == TEXT
 
 
-def test_the_code_of_every_notebook_survives_a_round_trip() -> None:
-    def code(notebook: Notebook) -> list[tuple[str, list[str]]]:
-        cells = [(source_of(cell), cell) for cell in notebook["cells"]]
-        return [
-            (source, tags_of(cell))
-            for source, cell in cells
-            if cell["cell_type"] == "code" and not source.startswith("%")
-        ]
+@pytest.mark.extended
+def test_every_notebook_keeps_its_cells_ids_and_tags_in_a_round_trip() -> None:
+    def cells(notebook: Notebook) -> list[object]:
+        return [(it["id"], it["metadata"], it["source"]) for it in notebook["cells"]]
 
-    for notebook in map(read, all_notebooks()):
-        assert code(from_text(to_text(notebook))) == code(notebook)
+    for path in all_notebooks():
+        stored = read(path)
+        _, *kept = cells(prepared(from_text(f"# New\n{to_text(stored)}"), path))
+        assert kept == cells(prepared(stored, path)), path.name
+
+
+def test_any_two_cells_stay_apart_and_keep_their_tags() -> None:
+    sources = {
+        "Text": "markdown",
+        "# A": "markdown",
+        "1": "code",
+        "%%minimal A": "code",
+    }
+    cells = [
+        {"cell_type": kind, "source": source, "metadata": {"tags": tags}}
+        for source, kind in sources.items()
+        for tags in ([], ["remove-cell", "two words"])
+    ]
+    for pair in product(cells, repeat=2):
+        again = from_text(to_text({"cells": pair}))["cells"]
+        for part in (source_of, tags_of):
+            assert list(map(part, again)) == list(map(part, pair))
+
+
+def test_an_edited_listing_names_the_file_to_edit(tmp_path: Path) -> None:
+    notebook = read(NOTEBOOKS / "foundations" / "clocks.ipynb")
+    next(filter(selector_of, notebook["cells"]))["source"][-1] += "  # Corrected."
+    write(tmp_path / "clocks.ipynb", notebook)
+    problems = " ".join(problems_in(tmp_path / "clocks.ipynb"))
+    assert "src/lessons/minimal/clocks.py: make your change there" in problems
 
 
 def test_an_unclosed_block_is_an_error() -> None:

@@ -96,7 +96,7 @@ WRONG_CELLS = {
     "wrote to stderr": code(
         "p", {"output_type": "stream", "name": "stderr", "text": "careful"}
     ),
-    "picture without alt text: metadata": code(
+    "picture without alt text: set the metadata": code(
         "p", result(**{"image_png": "iVBORw0KGgo="})
     ),
     "picture without alt text: <img": code(
@@ -115,7 +115,7 @@ def test_an_invalid_cell_is_rejected(problem: str) -> None:
 def test_cells_executed_out_of_order_are_rejected() -> None:
     wrong = chapter(code("1"), code("2"))
     wrong["cells"][1]["execution_count"] = 7
-    assert any("run all cells in order" in found for found in problems_of(wrong))
+    assert any("7, not 1: run make notebooks" in found for found in problems_of(wrong))
 
 
 def test_stored_widgets_are_refused() -> None:

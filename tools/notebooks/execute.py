@@ -2,6 +2,7 @@
 
 import json
 import re
+from collections import defaultdict
 from collections.abc import Sequence
 from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
@@ -13,6 +14,7 @@ from nbclient.exceptions import CellExecutionError
 
 from tools.notebooks.files import (
     ROOT,
+    Cell,
     Notebook,
     is_compared,
     missing_dependency,
@@ -62,13 +64,14 @@ def run(path: Path, draft: Notebook | None = None) -> bool:
         CellExecutionError: A cell failed.
         LookupError: A role or a listing refers to something that does not exist.
     """
-    new = normalise(execute(_prepared(draft or read(path), path), path.parent))
+    new = normalise(execute(prepared(draft or read(path), path), path.parent))
     if path.is_file():
         keep_uncompared(read(path), new)
     return write(path, new)
 
 
-def _prepared(notebook: Notebook, path: Path) -> Notebook:
+def prepared(notebook: Notebook, path: Path) -> Notebook:
+    """Return a notebook with current links and listings, and the IDs in its file."""
     cells = [
         cell | {"source": expand(source_of(cell))}
         if cell["cell_type"] == "markdown"
@@ -79,7 +82,20 @@ def _prepared(notebook: Notebook, path: Path) -> Notebook:
         cells = refresh(cells, path.stem, minimal)
     elif any(map(selector_of, cells)):
         raise LookupError(f"{path.stem} has listings, but no minimal module")
+    if path.is_file():
+        _keep_ids(read(path)["cells"], cells)
     return normalise(notebook | {"cells": cells})
+
+
+def _keep_ids(old: list[Cell], new: list[Cell]) -> None:
+    """Give each cell without an ID that of an old cell with the same source."""
+    ids = defaultdict(list)
+    for cell in old:
+        if "id" in cell:
+            ids[source_of(cell)].append(cell["id"])
+    for cell in new:
+        if unused := ids[source_of(cell)]:
+            cell.setdefault("id", unused.pop(0))
 
 
 def execute(notebook: Notebook, folder: Path) -> Notebook:

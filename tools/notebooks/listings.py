@@ -43,8 +43,13 @@ def refresh(cells: list[Cell], chapter: str, minimal: str) -> list[Cell]:
     return refreshed
 
 
-def problems_of_listings(notebook: Notebook, minimal: str) -> Iterator[str]:
-    """Check that the listings show every line of ``minimal`` once, unchanged."""
+def problems_of_listings(
+    notebook: Notebook, minimal: str, module: str = "the module"
+) -> Iterator[str]:
+    """Check that the listings show every line of ``minimal`` once, unchanged.
+
+    ``module`` is what the messages call its file.
+    """
     shown: Counter[int] = Counter()
     for cell in notebook["cells"]:
         if not (selector := selector_of(cell)):
@@ -55,7 +60,10 @@ def problems_of_listings(notebook: Notebook, minimal: str) -> Iterator[str]:
             yield f"listing {selector}: {error}"
             continue
         if source_of(cell).partition("\n")[2] != selected_text(minimal, selector):
-            yield f"listing {selector} differs from the module: run make notebooks"
+            yield (
+                f"listing {selector} differs from {module}: make your change there, "
+                "and run make notebooks, which overwrites this cell"
+            )
     lines = minimal.splitlines()
     code = [number for number, line in enumerate(lines) if line.strip()]
     missing = [number for number in code if shown[number] == 0]
@@ -63,4 +71,7 @@ def problems_of_listings(notebook: Notebook, minimal: str) -> Iterator[str]:
     for numbers, problem in ((missing, "in no listing"), (repeated, "listed twice")):
         if numbers:
             first = f"line {numbers[0] + 1}: {lines[numbers[0]].strip()}"
-            yield f"{len(numbers)} lines of the module are {problem}, first {first}"
+            yield (
+                f"{len(numbers)} lines of {module} are {problem}, first {first} "
+                f"(correct the sections after {MAGIC}, and run make notebooks)"
+            )

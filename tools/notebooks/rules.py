@@ -4,7 +4,7 @@ import re
 from collections.abc import Iterator, Sequence
 from pathlib import Path
 
-from lessons.chapters import CASES
+from lessons.chapters import CASES, listing_path
 from tools.notebooks.files import (
     TUTORIAL,
     Cell,
@@ -24,6 +24,7 @@ from tools.notebooks.shape import (
     problems_of_shape,
 )
 
+CORRECT_IT = "correct the code, and run make notebooks"
 MAX_LINES = 40
 MAX_EXPERIMENT_LINES = 55  # For a cell that sets up a whole simulation.
 # Patterns are written so that this file does not match itself. The notebooks hold many
@@ -56,32 +57,26 @@ def problems_in(path: Path) -> list[str]:
         return [*_check_file(notebook), *_check_cells(notebook)]
     minimal = minimal_of(path)
     if minimal is None:
-        return ["belongs to a chapter that has no minimal module"]
+        return ["has no minimal module: move it out of notebooks/, or use make chapter"]
     needs = curriculum()[path.stem].get("needs", [])
     prerequisites = problems_of_prerequisites(notebook, needs)
     sections = CASE_STUDY_SECTIONS if path.parent.name == CASES else SECTIONS
-    return [*problems_of(notebook, minimal, sections), *prerequisites]
+    listings = problems_of_listings(notebook, minimal, f"src/{listing_path(path.stem)}")
+    return [*problems_of(notebook, sections), *listings, *prerequisites]
 
 
-def problems_of(
-    notebook: Notebook, minimal: str | None = None, sections: Sequence[str] = SECTIONS
-) -> list[str]:
-    """Check a notebook, given the text of its chapter's minimal module if any."""
+def problems_of(notebook: Notebook, sections: Sequence[str] = SECTIONS) -> list[str]:
+    """Check a notebook's cells, outputs and outline."""
     problems = [*_check_file(notebook), *_check_cells(notebook)]
     problems += problems_of_shape(notebook, sections)
-    if minimal is not None:
-        problems += problems_of_listings(notebook, minimal)
     return problems
 
 
 def _check_file(notebook: Notebook) -> Iterator[str]:
     if "widgets" in notebook["metadata"]:
-        yield (
-            "stores the state of widgets; the site shows the static form of a player "
-            "instead"
-        )
+        yield "stores the state of widgets: run make notebooks"
     elif notebook != normalise(notebook):
-        yield "is not in the normal form: make notebooks"
+        yield "is not in the normal form: run make notebooks"
 
 
 def _check_cells(notebook: Notebook) -> Iterator[str]:
@@ -104,12 +99,12 @@ def _check_source(cell: Cell) -> Iterator[str]:
     if selector_of(cell):
         lines -= 1  # The line with the magic is not part of the listing.
     if not source.strip():
-        yield "is empty"
+        yield "is empty: delete it"
     limit = MAX_EXPERIMENT_LINES if "Simulation(" in source else MAX_LINES
     if lines > limit:
-        yield f"has {lines} lines; the limit is {limit}"
+        yield f"has {lines} lines; the limit is {limit}: split it"
     if MACHINE_PATH.search(source):
-        yield "names a path of this machine"
+        yield "names a path of this machine: use a relative path"
     if re.search(r"\b(?:Quiz|Prediction)\(", source):
         yield "gives away an answer: declare the question in study/questions.py"
 
@@ -117,21 +112,24 @@ def _check_source(cell: Cell) -> Iterator[str]:
 def _check_execution_count(cell: Cell, expected: int) -> Iterator[str]:
     count = cell.get("execution_count")
     if count is None:
-        yield "was never run"
+        yield "was never run: run make notebooks"
     elif count != expected:
-        yield (f"has execution count {count}, not {expected}: run all cells in order")
+        yield f"has execution count {count}, not {expected}: run make notebooks"
 
 
 def _check_outputs(cell: Cell) -> Iterator[str]:
     for output in cell.get("outputs", []):
         if output["output_type"] == "error":
-            yield f"ended in {output.get('ename', 'an error')}"
+            yield f"ended in {output.get('ename', 'an error')}: {CORRECT_IT}"
         if output.get("name") == "stderr":
-            yield "wrote to stderr"
+            yield f"wrote to stderr: {CORRECT_IT}"
         if WIDGET_VIEW in output.get("data", {}):
-            yield "stores a live widget, which a page without a kernel cannot show"
+            yield (
+                "stores a live widget, which a page without a kernel cannot show: "
+                "run make notebooks, which keeps only its text/html form if it has one"
+            )
         if "image/png" in output.get("data", {}) and not _alt(cell):
-            yield "has a picture without alt text: metadata mystnb.image.alt"
+            yield "has a picture without alt text: set the metadata mystnb.image.alt"
         yield from _check_text(cell, _text_of_output(output))
 
 
@@ -142,7 +140,7 @@ def _check_text(cell: Cell, text: str) -> Iterator[str]:
     for what, pattern in FORBIDDEN_IN_OUTPUT.items():
         applies = is_compared(cell) or pattern is MACHINE_PATH
         if applies and (found := pattern.search(text)):
-            yield f"has {what} in its output: {found.group()!r}"
+            yield f"has {what} in its output: {found.group()!r}: {CORRECT_IT}"
 
 
 def _alt(cell: Cell) -> str:

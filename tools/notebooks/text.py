@@ -8,10 +8,12 @@ In the Markdown file:
 - A fenced ``slide`` block is a slide about the next cell, in whose metadata it is kept.
   Its first line is the claim, and the rest is a list. See ``tools.slides.deck``.
 - Everything else is text. Each heading starts a new cell.
+- A line ``+++`` also starts a new cell. Words after it are the tags of that cell.
 """
 
 import re
 import shlex
+from collections import defaultdict
 from collections.abc import Iterator
 from typing import Any
 
@@ -20,6 +22,7 @@ from tools.notebooks.files import Cell, Notebook, code_cell, source_of, tags_of
 from tools.notebooks.listings import selector_of
 
 FENCE = re.compile(r"(?P<marks>`{3,})(?P<info>[^`]*)")
+BREAK = "+++"
 HEADING = re.compile(r"#+ ")
 
 
@@ -27,11 +30,12 @@ def from_text(text: str) -> Notebook:
     """Parse Markdown into a notebook without outputs.
 
     Raises:
-        ValueError: A fenced block is never closed, or a slide is malformed.
+        ValueError: A fenced block is never closed, a slide is malformed, or a slide or
+            tag has no cell after it.
     """
     cells: list[Cell] = []
     prose: list[str] = []
-    slides: dict[int, list[dict[str, Any]]] = {}  # By the index of their cell.
+    metadata: dict[int, dict[str, Any]] = defaultdict(dict)  # By the cell's index.
 
     def end_prose() -> None:
         if source := "\n".join(prose).strip():
@@ -45,6 +49,9 @@ def from_text(text: str) -> Notebook:
             end_prose()
         if line.startswith(MAGIC):
             cells.append(code_cell(line, {}))
+        elif line.partition(" ")[0] == BREAK:
+            end_prose()
+            metadata[len(cells)] |= _metadata(line.removeprefix(BREAK))
         elif fence:
             body = _read_block(lines, fence["marks"], line)
             language, _, options = fence["info"].partition(" ")
@@ -52,7 +59,8 @@ def from_text(text: str) -> Notebook:
                 cells.append(code_cell("\n".join(body).strip(), _metadata(options)))
             elif language == "slide":
                 end_prose()
-                slides.setdefault(len(cells), []).append(_slide(options, body))
+                slides = metadata[len(cells)].setdefault("slides", [])
+                slides.append(_slide(options, body))
             elif language == "{admonition}":
                 # A quotation is readable in viewers that do not know MyST.
                 quoted = [f"**{options}**", "", *body]
@@ -62,10 +70,10 @@ def from_text(text: str) -> Notebook:
         else:
             prose.append(line)
     end_prose()
-    if len(cells) in slides:
-        raise ValueError("the last slide has no cell after it")
-    for index, attached in slides.items():
-        cells[index]["metadata"]["slides"] = attached
+    if len(cells) in metadata:
+        raise ValueError(f"the last slide or {BREAK} has no cell after it")
+    for index, attached in metadata.items():
+        cells[index]["metadata"] |= attached
     return {"cells": cells, "metadata": {}, "nbformat": 4, "nbformat_minor": 5}
 
 
@@ -73,9 +81,17 @@ def to_text(notebook: Notebook) -> str:
     """Write a notebook, without its outputs, in the form that `from_text` reads."""
     cells = [cell for cell in notebook["cells"] if source_of(cell) != LOAD_EXTENSION]
     blocks: list[str] = []
+    follows_text = False
     for cell in cells:
-        blocks += map(_slide_text, cell["metadata"].get("slides", ()))
+        slides = cell["metadata"].get("slides", ())
+        blocks += map(_slide_text, slides)
+        is_text = cell["cell_type"] == "markdown"
+        is_separate = slides or HEADING.match(source_of(cell))
+        tags = tags_of(cell) if is_text or selector_of(cell) else []
+        if tags or (is_text and follows_text and not is_separate):
+            blocks.append(shlex.join([BREAK, *tags]))
         blocks.append(_cell_text(cell))
+        follows_text = is_text
     return "\n\n".join(blocks) + "\n"
 
 
@@ -117,7 +133,7 @@ def _cell_text(cell: Cell) -> str:
         return re.sub(r"^(`{3,})python$", r"\1py", source, flags=re.M)
     if selector := selector_of(cell):
         return f"{MAGIC} {selector}"
-    options = ["python", *tags_of(cell)]
+    options = ["python", *map(shlex.quote, tags_of(cell))]
     if alt := cell["metadata"].get("mystnb", {}).get("image", {}).get("alt"):
         options.append(f"alt={shlex.quote(alt)}")
     marks = "````" if "```" in source else "```"
