@@ -29,7 +29,7 @@ from lessons.sim.observers import still_observed
 from lessons.sim.operation import TIMEOUT, complete
 from lessons.sim.state import NotChecked, State
 from lessons.sim.world import World
-from lessons.trace import Operation, Trace, Violated
+from lessons.trace import History, Trace, Violated
 from lessons.trace.edits import edited_modules, may_run_edit
 
 T = TypeVar("T")
@@ -318,7 +318,7 @@ class Simulation:
         """Descriptions of the faults still in effect, such as ``n2 is down``."""
         return tuple(active_faults(self._world))
 
-    def history(self) -> tuple[Operation, ...]:
+    def history(self) -> History:
         """Return the clients' operations, for a final check that needs a result."""
         history = self.trace.history()
         if not any(each.outcome == "ok" for each in history):

@@ -39,7 +39,7 @@ from lessons.trace.events import (
     TraceEvent,
     Violated,
 )
-from lessons.trace.history import Operation
+from lessons.trace.history import History, Operation
 from lessons.trace.trace import Difference, InvariantInfo, Trace
 
 __all__ = [
@@ -49,6 +49,7 @@ __all__ = [
     "Dropped",
     "Faulted",
     "Fired",
+    "History",
     "InvariantInfo",
     "Invoked",
     "Noted",

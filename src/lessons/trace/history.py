@@ -3,10 +3,11 @@
 from __future__ import annotations
 
 from collections.abc import Iterable
-from dataclasses import dataclass, replace
+from dataclasses import dataclass, fields, replace
 from typing import Any
 
 from lessons.trace.events import Invoked, Returned, TraceEvent
+from lessons.trace.records import Record, scalar
 
 
 @dataclass(frozen=True, slots=True)
@@ -35,7 +36,30 @@ class Operation:
     value: Any = None
 
 
-def history(events: Iterable[TraceEvent]) -> tuple[Operation, ...]:
+class History(tuple[Operation, ...]):
+    """A tuple of operations, in order of invocation."""
+
+    __slots__ = ()
+
+    def records(self) -> list[Record]:
+        """Return a flat dictionary per operation, as ``pandas.DataFrame`` takes them.
+
+        Each has the fields of ``Operation``, and the ``latency`` in seconds, which is
+        None without a response. The arguments, and a compound value, are given as text.
+        """
+        return [_record(operation) for operation in self]
+
+
+def _record(operation: Operation) -> Record:
+    record = {
+        field.name: scalar(getattr(operation, field.name))
+        for field in fields(operation)
+    }
+    end = operation.returned
+    return record | {"latency": None if end is None else end - operation.called}
+
+
+def history(events: Iterable[TraceEvent]) -> History:
     """Return the operations in ``events``, in order of invocation."""
     operations: dict[int, Operation] = {}
     for event in events:
@@ -50,4 +74,4 @@ def history(events: Iterable[TraceEvent]) -> tuple[Operation, ...]:
                 outcome=event.outcome,
                 value=event.value,
             )
-    return tuple(operations.values())
+    return History(operations.values())

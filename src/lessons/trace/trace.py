@@ -14,10 +14,13 @@ from lessons.trace.causality import Causality
 from lessons.trace.decode import Decoder
 from lessons.trace.edits import may_run_edit
 from lessons.trace.encode import encode_run
-from lessons.trace.events import TraceEvent, Violated
-from lessons.trace.history import Operation, history
+from lessons.trace.events import Delivered, TraceEvent, Violated
+from lessons.trace.history import History, history
+from lessons.trace.records import Record, attributes, record_of
 
 if TYPE_CHECKING:
+    from networkx import DiGraph
+
     from lessons.viz import Diagram, Player
 
 E = TypeVar("E", bound=TraceEvent)
@@ -181,7 +184,7 @@ class Trace:
             edited=self.edited,
         )
 
-    def history(self) -> tuple[Operation, ...]:
+    def history(self) -> History:
         """Return the clients' operations, in order of invocation."""
         return history(self.events)
 
@@ -207,7 +210,44 @@ class Trace:
         """
         return first in self.causality.past(second)
 
+    def graph(self) -> DiGraph[int]:
+        """Return the happens-before graph. Needs networkx.
+
+        One event happens before another exactly if a path leads from it to the other.
+
+        Returns:
+            A node for each event's index, with the values of its record as attributes
+            (see ``records``), unless they are None. An edge has a duration in
+            ``seconds``, and a ``kind``: "message" from a send to its delivery, or
+            "process" between consecutive events of one node.
+        """
+        import networkx
+
+        graph: DiGraph[int] = networkx.DiGraph()
+        for event in self.events:
+            graph.add_node(event.index, **attributes(record_of(event)))
+            for cause in self.causality.causes[event.index]:
+                is_message = isinstance(event, Delivered) and cause == event.sent
+                graph.add_edge(
+                    cause,
+                    event.index,
+                    kind="message" if is_message else "process",
+                    seconds=event.time - self[cause].time,
+                )
+        return graph
+
     # Output
+
+    def records(self) -> list[Record]:
+        """Return a flat dictionary for each event, as ``pandas.DataFrame`` takes them.
+
+        All have an ``index``, a ``time`` in seconds, a ``node``, a ``kind`` such as
+        "Sent", and a ``description``. The other keys are the fields of that kind of
+        event. ``message`` is the name of the message's class. Its fields, and the items
+        of mappings, get keys of their own, such as ``message_term`` and ``after_role``.
+        Other compound values are given as text.
+        """
+        return [record_of(event) for event in self.events]
 
     def lines(
         self, start: int = 0, description: Mapping[int, str] | None = None

@@ -8,6 +8,8 @@ from typing import Any
 from lessons.viz import svg
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.label_layout import Box, shorten, text_width
+from lessons.viz.portable import portable
+from lessons.viz.saving import Saveable
 
 WIDTH, EDGE = 480, 14  # The figure's width and margin, in pixels.
 COLUMN = 172  # width of a box
@@ -25,7 +27,7 @@ Arrow = tuple[str, str]  # An arrow's label and explanation.
 STROKES = {"rw": "lost", "process": "open", "realtime": "open"}
 
 
-class CyclePicture:
+class CyclePicture(Saveable):
     """A figure of a cycle, such as a dependency cycle between transactions.
 
     Args:
@@ -71,12 +73,15 @@ class CyclePicture:
         return list(zip(names, [*names[1:], names[0]], self.arrows, strict=True))
 
     def svg(self) -> str:
-        """Return the figure as SVG, with light and dark colours."""
+        """Return the figure as portable SVG."""
+        return portable(self._themed(), title=self.alt)
+
+    def _themed(self) -> str:
         return cycle_picture(self.items, [label for label, _ in self.arrows])
 
     def html(self) -> str:
         """Return the image, its caption and the explanation of each arrow."""
-        shown = image(self.svg().encode(), "image/svg+xml", self.alt)
+        shown = image(self._themed().encode(), "image/svg+xml", self.alt)
         reasons = "".join(f"<li>{escape(sentence)}</li>" for _, sentence in self.arrows)
         told = (
             '<ul style="display: table; margin: 0 auto; text-align: '

@@ -8,6 +8,8 @@ from typing import TYPE_CHECKING, Any
 from lessons.viz.alt_text import alt_text, counted, verdict_of
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.player_data import Mark
+from lessons.viz.portable import portable
+from lessons.viz.saving import Saveable
 from lessons.viz.spacetime_svg import picture
 from lessons.viz.style import Style
 
@@ -15,7 +17,7 @@ if TYPE_CHECKING:
     from lessons.trace import Trace
 
 
-class Diagram:
+class Diagram(Saveable):
     """A static space-time diagram. In a terminal it shows the transcript instead.
 
     At most 60 events are drawn; see :func:`picture`.
@@ -50,8 +52,8 @@ class Diagram:
         return f"Diagram({counted(len(self.trace.events), 'event')})"
 
     def svg(self) -> str:
-        """Return the diagram as SVG."""
-        return self._svg
+        """Return the diagram as portable SVG."""
+        return portable(self._svg, title=alt_text(self.trace))
 
     def html(self) -> str:
         """Return the image with its alt text and caption."""

@@ -4,10 +4,12 @@ from __future__ import annotations
 
 import sys
 from io import BytesIO
+from pathlib import Path
 from typing import TYPE_CHECKING, Any
 
 from lessons.trace.edits import prepared
 from lessons.viz.html_helpers import escape, image
+from lessons.viz.saving import Saveable, suffix_of
 
 if TYPE_CHECKING:
     from matplotlib.figure import Figure
@@ -15,16 +17,37 @@ if TYPE_CHECKING:
 DOTS_PER_INCH = 144
 
 
-class Picture:
-    """A PNG with its alt text and its caption."""
+class Picture(Saveable):
+    """A matplotlib figure, shown as a PNG with its alt text and its caption."""
 
-    def __init__(self, png: bytes, alt: str, caption: str) -> None:
-        self.png = png
+    def __init__(self, fig: Figure, alt: str, caption: str) -> None:
+        self._figure = fig
+        self.png = self._render("png", {"Software": None})
         self.alt = prepared(alt)
         self.caption = prepared(caption)
 
     def __repr__(self) -> str:
         return f"Picture({self.alt!r})"
+
+    def _render(self, kind: str, metadata: dict[str, str | None]) -> bytes:
+        buffer = BytesIO()
+        self._figure.savefig(
+            buffer,
+            format=kind,
+            dpi=DOTS_PER_INCH,
+            bbox_inches="tight",
+            metadata=metadata,
+        )
+        return buffer.getvalue()
+
+    def svg(self) -> str:
+        """Return the figure as matplotlib writes it in SVG."""
+        return self._render("svg", {"Title": self.alt, "Date": None}).decode()
+
+    def save(self, path: str | Path) -> None:
+        """Write a ``.svg`` or ``.png`` file, or raise ValueError for another suffix."""
+        data = self.png if suffix_of(path) == ".png" else self.svg().encode()
+        Path(path).write_bytes(data)
 
     def html(self) -> str:
         """Return the image with its alt text and caption."""
@@ -57,15 +80,8 @@ def figure(fig: Figure, alt: str, caption: str = "") -> Picture:
     """
     if not alt.strip():
         raise ValueError(f"alt is {alt!r}: describe what the figure shows")
-    buffer = BytesIO()
-    fig.savefig(
-        buffer,
-        format="png",
-        dpi=DOTS_PER_INCH,
-        bbox_inches="tight",
-        metadata={"Software": None},
-    )
+    picture = Picture(fig, alt, caption)
     pyplot = sys.modules.get("matplotlib.pyplot")
     if pyplot is not None:
         pyplot.close(fig)  # Otherwise a notebook would show it twice.
-    return Picture(buffer.getvalue(), alt, caption)
+    return picture

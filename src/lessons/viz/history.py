@@ -9,6 +9,8 @@ from lessons.viz import svg
 from lessons.viz.alt_text import counted, listed
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.label_layout import text_width
+from lessons.viz.portable import portable
+from lessons.viz.saving import Saveable
 
 WIDTH = 880  # The maximum width, unless required bars need more.
 # The left margin, the right margin and the minimum gap between two times.
@@ -57,7 +59,7 @@ class Bar:
     must: bool = False
 
 
-class HistoryPicture:
+class HistoryPicture(Saveable):
     """A history drawn as bars from call to return, with one lane per client.
 
     Args:
@@ -88,8 +90,8 @@ class HistoryPicture:
         return f"HistoryPicture({self.caption!r})"
 
     def svg(self) -> str:
-        """Return the figure as SVG. The output is deterministic."""
-        return _Drawing(self).svg()
+        """Return the figure as portable SVG. The output is deterministic."""
+        return portable(_Drawing(self).svg(), title=self.alt())
 
     def alt(self) -> str:
         """Return the figure's alt text."""
@@ -119,11 +121,14 @@ class HistoryPicture:
         """Return the image with its alt text, caption and notes."""
         notes = "".join(f"<li>{escape(note)}</li>" for note in self.notes)
         below = escape(self.caption) + (f"<ul>{notes}</ul>" if notes else "")
-        shown = image(self.svg().encode(), "image/svg+xml", self.alt())
+        shown = image(_Drawing(self).svg().encode(), "image/svg+xml", self.alt())
         return (
             f'<figure class="lesson-diagram">{shown}<figcaption>{below}</figcaption>'
             "</figure>"
         )
+
+    def _repr_html_(self) -> str:
+        return self.html()
 
 
 class _Drawing:

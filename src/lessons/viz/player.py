@@ -4,8 +4,9 @@ from __future__ import annotations
 
 from collections.abc import Mapping, Sequence
 from pathlib import Path
-from typing import TYPE_CHECKING, Any, Literal
+from typing import Any, Literal
 
+from lessons.trace import Trace
 from lessons.viz import widget
 from lessons.viz.alt_text import alt_text, counted, cut_in_the_middle, verdict_of
 from lessons.viz.bundle import script
@@ -13,12 +14,11 @@ from lessons.viz.draw import Scene
 from lessons.viz.draw.render import to_svg
 from lessons.viz.html_helpers import STILL_NOTE, escape, folded, image, script_data
 from lessons.viz.player_data import Mark, PlayerData, Prediction
+from lessons.viz.portable import portable
 from lessons.viz.retelling import retold, story
+from lessons.viz.saving import IMAGE_SUFFIXES, save_image, suffix_of
 from lessons.viz.spacetime_svg import picture
-from lessons.viz.style import Style
-
-if TYPE_CHECKING:
-    from lessons.trace import Trace
+from lessons.viz.style import Style, is_index
 
 LINES = 60  # The number of transcript lines in the text form.
 
@@ -59,10 +59,12 @@ class Player:
         return "\n".join(parts)
 
     def svg(self, run: int = 0) -> str:
-        """Return a space-time diagram of a run, by default the first, as SVG."""
-        return picture(
-            self.scene.traces[run], self.scene.style, self.scene.marks_of(run)
-        )
+        """Return the picture of a run as portable SVG. See ``save``."""
+        count = len(self.scene.runs)
+        if not is_index(run, count):
+            raise ValueError(f"run is {run!r}: it must be 0 to {count - 1}")
+        images, alts = zip(*self._stills(run), strict=True)
+        return portable(*images, title=" ".join(alts))
 
     def html(self) -> str:
         """Return the static figure and transcripts, with the data for player.js."""
@@ -72,7 +74,12 @@ class Player:
         ]
         for run in document["runs"]:
             del run["lines"]
-        pictures = f"{self._stills()}{STILL_NOTE}\n"
+        first, _ = self.scene.opens_at or (0, 0)
+        stills = "".join(
+            image(svg.encode(), "image/svg+xml", alt)
+            for svg, alt in self._stills(first)
+        )
+        pictures = f"{stills}{STILL_NOTE}\n"
         if self.scene.predictions:  # Hide everything that gives the answers away.
             told = (
                 f"{pictures}<p>{escape(self.scene.caption)}</p>\n{''.join(transcripts)}"
@@ -102,8 +109,24 @@ class Player:
             f'<div class="lesson-deferred">{caption}{script_data(self.document)}</div>'
         )
 
-    def save(self, path: str | Path) -> None:
-        """Write the player as one web page, which needs no server or other file."""
+    def save(self, path: str | Path, run: int = 0) -> None:
+        """Write the player as a web page, or one of its runs as a picture.
+
+        The page needs no server or other file. The picture shows the scenes at the last
+        mark, or at the end if the player opens there or has no marks. A player without
+        scenes gives a space-time diagram.
+
+        Args:
+            path: The file, which must end in ``.html``, ``.svg`` or ``.png``.
+            run: The index of the run that a picture shows.
+
+        Raises:
+            ValueError: The file has another suffix, or there is no such run.
+            ModuleNotFoundError: A PNG needs ``resvg-py``, which is not installed.
+        """
+        if suffix_of(path, (".html", *IMAGE_SUFFIXES)) in IMAGE_SUFFIXES:
+            save_image(self.svg(run), path)
+            return
         page = (
             '<!doctype html>\n<html lang="en">\n<meta charset="utf-8">\n'
             '<meta name="viewport" content="width=device-width, initial-scale=1">\n'
@@ -127,23 +150,22 @@ class Player:
             for question, *options in asked
         )
 
-    def _stills(self) -> str:
-        """Return images of the first run at its last mark, for print and plain viewers.
-
-        A player without a scene starts with a space-time diagram of the run.
-        """
-        marks = self.scene.marks_of(0)
-        last: Any = marks[-1].event if marks else len(self.scene.traces[0])
-        run, event = self.scene.opens_at or (0, last)
+    def _stills(self, run: int) -> list[tuple[str, str]]:
+        """Return the SVG and alt text of each scene of a run, or of its diagram."""
         trace = self.scene.traces[run]
+        marks = self.scene.marks_of(run)
+        event: Any = marks[-1].event if marks and not self.scene.at_end else len(trace)
+        if self.scene.opens_at and self.scene.opens_at[0] == run:
+            _, event = self.scene.opens_at
         stills = []
         for scene in self.scene.scenes:
             frame = scene.frame_at(trace, event)
             alt = ". ".join([scene.title or self.scene.title, *frame.describe()])
             stills.append((to_svg(frame), alt))
         if not stills:
-            stills.append((self.svg(run), f"{self.scene.title}. {alt_text(trace)}"))
-        return "".join(image(svg.encode(), "image/svg+xml", alt) for svg, alt in stills)
+            diagram = picture(trace, self.scene.style, marks)
+            stills.append((diagram, f"{self.scene.title}. {alt_text(trace)}"))
+        return stills
 
     def live(self) -> Any:
         """Return this player's widget, creating it on first use. Needs anywidget."""
@@ -174,6 +196,7 @@ def play(
     layout: Sequence[str | Scene] | None = None,
     pair: tuple[int, int] | None = None,
     opening: bool = False,
+    at_end: bool = False,
 ) -> Player:
     """Create a player for one or more recorded runs.
 
@@ -192,24 +215,35 @@ def play(
             default, all named panels.
         pair: The indexes of two runs to play side by side.
         opening: Whether this shows a wrong design, and so opens on its last mark.
+        at_end: Whether to open after the last event, unless a question comes before.
 
     Raises:
+        TypeError: A run is not a trace.
         ValueError: An argument is invalid; see :class:`PlayerData`.
     """
-    labelled = dict(runs) if isinstance(runs, Mapping) else {f"seed {runs.seed}": runs}
+    labelled = _labelled(runs)
     first = next(iter(labelled.values()), None)
     if first is not None:
         title = title or first.title or f"Run of seed {first.seed}"
         caption = caption or f"{counted(len(first), 'event')}; {verdict_of(first)}."
     style = style or Style()
+    start: dict[str, Any] = {"pair": pair, "opening": opening, "at_end": at_end}
+    about = (title, caption, labelled, id)
     if any(trace.edited for trace in labelled.values()):
-        plain = PlayerData(title, caption, labelled, id, pair=pair, opening=opening)
-        return Player(retold(plain, style, layout))
+        return Player(retold(PlayerData(*about, **start), style, layout))
     marks = story(labelled.values(), style) if marks == "auto" else marks
-    data = PlayerData(
-        title, caption, labelled, id, layout, style, marks, predict, pair, opening
-    )
-    return Player(data)
+    return Player(PlayerData(*about, layout, style, marks, predict, **start))
+
+
+def _labelled(runs: Trace | Mapping[str, Trace]) -> dict[str, Trace]:
+    for run in runs.values() if isinstance(runs, Mapping) else [runs]:
+        if not isinstance(run, Trace):
+            raise TypeError(
+                f"a player shows a Trace, not this {type(run).__name__}: write "
+                "play(sim.trace) for a simulation, play(cluster.sim.trace) for a "
+                'simulated cluster, or play({"first": trace, ...}) for several runs'
+            )
+    return dict(runs) if isinstance(runs, Mapping) else {f"seed {runs.seed}": runs}
 
 
 def compare(

@@ -102,6 +102,7 @@ class PlayerData:
     pair: tuple[int, int] | None = None
     opening: bool = False
     opens_at: tuple[int, int] | None = None
+    at_end: bool = False
 
     def __post_init__(self) -> None:
         for name in ("title", "caption"):
@@ -211,6 +212,7 @@ class PlayerData:
             "format": FORMAT,
             **({"opening": True} if self.opening else {}),
             **({"opensAt": list(self.opens_at)} if self.opens_at else {}),
+            **({"atEnd": True} if self.at_end else {}),
             "id": self.id,
             "title": self.title,
             "caption": self.caption,

@@ -24,6 +24,7 @@ dependencies between transactions from the results of their reads (Kingsbury and
 from lessons.check.isolation.anomalies import Anomaly
 from lessons.check.isolation.checker import check_isolation
 from lessons.check.isolation.edges import Edge, EdgeRule
+from lessons.check.isolation.export import dependency_graph, step_records
 from lessons.check.isolation.from_client_history import transactions
 from lessons.check.isolation.history import (
     UNSEEN,
@@ -59,8 +60,10 @@ __all__ = [
     "Unreadable",
     "WriteStep",
     "check_isolation",
+    "dependency_graph",
     "history_lines",
     "parse_history",
     "read_history",
+    "step_records",
     "transactions",
 ]

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 from lessons.check.sweeps.case import Case, Seed, Sweep
 from lessons.check.sweeps.verdict import Finding, Unchecked, judge
 from lessons.trace import Trace
+from lessons.trace.records import Record
 
 if TYPE_CHECKING:
     from lessons.viz import Table
@@ -150,6 +151,16 @@ class SweepResult:
         )
         return " ".join([f"{runs}: {what}.{stopped}", *self.unchecked])
 
+    def records(self) -> list[Record]:
+        """Return a flat dictionary per seed run, as ``pandas.DataFrame`` takes them.
+
+        Each has the ``seed`` and whether it ``passed``. The other values are None if it
+        did: the ``kind`` of failure, the ``invariant``, the ``reason``, the ``time`` in
+        virtual seconds and the number of ``events``. See ``Finding``.
+        """
+        findings = {each.seed: each.finding for each in self.failures}
+        return [_record(seed, findings.get(seed)) for seed in self.seeds]
+
     def table(self, rows: int = ROWS) -> Table:
         """Return a table of the first ``rows`` failures."""
         from lessons.viz import table
@@ -169,6 +180,18 @@ class SweepResult:
         holds = None if self.unchecked else self.holds
         shown = self.table() if self.failures else verdict(self.sentence, holds)
         return shown._repr_mimebundle_()
+
+
+def _record(seed: Seed, finding: Finding | None) -> Record:
+    return {
+        "seed": seed,
+        "passed": finding is None,
+        "kind": finding.kind.value if finding else None,
+        "invariant": finding.name if finding else None,
+        "reason": finding.reason if finding else None,
+        "time": finding.time if finding else None,
+        "events": finding.events if finding else None,
+    }
 
 
 def counted(number: int, noun: str) -> str:

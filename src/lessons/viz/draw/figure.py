@@ -10,6 +10,8 @@ from lessons.viz import widget
 from lessons.viz.draw.render import Frame, encode, to_svg
 from lessons.viz.draw.text import Content, flatten
 from lessons.viz.html_helpers import STILL_NOTE, escape, image, script_data
+from lessons.viz.portable import portable
+from lessons.viz.saving import Saveable
 
 AFTER_AN_EDIT = (
     "The words in and under this figure were written for the book's code, not for "
@@ -17,7 +19,7 @@ AFTER_AN_EDIT = (
 )
 
 
-class Figure:
+class Figure(Saveable):
     """A still drawing with a caption. End a notebook cell with it to display it.
 
     Args:
@@ -52,8 +54,8 @@ class Figure:
         return f"{type(self).__name__}({self.alt!r})"
 
     def svg(self) -> str:
-        """Return the figure, or the last step of an animation, as an SVG image."""
-        return to_svg(self._frames[-1])
+        """Return the figure, or the last step of an animation, as portable SVG."""
+        return portable(to_svg(self._frames[-1]), title=self.alt)
 
     def html(self) -> str:
         """Return the figure as HTML.
@@ -61,7 +63,7 @@ class Figure:
         It contains an image, which any notebook viewer can show. Where the player's
         script runs, that replaces the image with a drawing that adapts to the page.
         """
-        still = image(self.svg().encode(), "image/svg+xml", self.alt)
+        still = image(to_svg(self._frames[-1]).encode(), "image/svg+xml", self.alt)
         steps = "".join(f"<li>{escape(step)}</li>" for step in self._steps)
         if steps:
             still += f"<ol>{steps}</ol>{STILL_NOTE}"
@@ -80,7 +82,7 @@ class Figure:
     def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
         forms = {"text/plain": self.text(), "text/html": self.html()}
         if self._steps and widget.can_run():  # JupyterLab runs scripts only in widgets.
-            return forms | widget.view(widget.animation_class()(html=self.html()))
+            return forms | widget.view(self.live())
         return forms
 
 

@@ -200,6 +200,8 @@ export class Player {
 
   /** A chapter's opening starts on its last caption, and other players on their first, unless a question comes before. */
   firstFrame() {
+    const end = this.timeline.count - 1;
+    if (this.doc.atEnd && !this.pendingIn(0, end)) return end;
     if (!this.story.hasMarks) return this.beginning;
     const step = this.story.steps.at(this.doc.opening ? -1 : 0);
     return this.pendingIn(0, step) ? this.beginning : step;
