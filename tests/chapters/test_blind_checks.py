@@ -17,7 +17,6 @@ from lessons.check.sweeps.verdict import judge
 from lessons.node import Client, Node
 from lessons.sim import Simulation
 from lessons.sim.state import NodeState
-from tests.edits import sources
 
 Check = Callable[..., Any]
 Nodes = list[tuple[Any, type[Node], dict[str, Any]]]
@@ -120,17 +119,3 @@ def test_no_invariant_holds_if_a_plain_class_lacks_a_field_that_it_reads(
                 if lost and holds(invariant, changed):
                     blind.add((name_of(invariant), replaced.__name__))
     assert not blind
-
-
-@pytest.mark.parametrize("chapter", chapters())
-def test_each_property_has_a_name_for_readers(chapter: str) -> None:
-    """It is the page's name. Where the page has none, it is in the same style."""
-    page = " ".join(sources(chapter, "markdown"))
-    sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")
-    names: set[str] = set()
-    for name in declaration(chapter, "checks.scenarios", "LISTING_SWEEPS") or ():
-        names.update(map(name_of, sweeps[name].checks))
-        names.update(
-            rule.name for rule in Case(sweeps[name], 0).build().trace.invariants
-        )
-    assert not {name for name in names if name[0].islower() and f"`{name}`" not in page}

@@ -114,8 +114,8 @@ def one_move() -> Figure:
         "asks the manager for the cutover, but the reply is lost. s2 learns of epoch 3 "
         "from a client, and rejects the next request that s1 forwards. s1 then "
         "redirects its client to s2.",
-        caption="One move from s1 to s2. The fence matters only until s1 hears of the "
-        "cutover. Here, the manager's reply is lost.",
+        caption="One move from s1 to s2. The manager's reply is lost, so s1 still acts "
+        "as the primary. s2 rejects its old epoch, which step 5 calls fencing.",
     )
 
 
