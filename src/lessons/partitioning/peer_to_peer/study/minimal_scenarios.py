@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Sequence
+from random import Random
 from typing import Any, ClassVar
 
 from lessons.check import invariant, with_mixin
@@ -176,6 +177,21 @@ class ValueAvailable:
             if self.stored and peer.outcome == "not found":
                 return f"{peer.name.title()} does not find the song"
         return None
+
+
+def random_network(peers: int, k: int, seed: int | str = 1) -> Simulation:
+    """Start peers whose buckets each hold up to k random peers of their subtree.
+
+    Their lookups send one request at a time.
+    """
+    sim = Simulation(seed, network=STEADY)
+    rng = Random(seed)
+    names = [f"p{number}" for number in range(peers)]
+    for name in names:
+        met = sorted(names, key=lambda _: rng.random())
+        sim.add(name, Settled, met=met, k=k, alpha=1)
+    sim.run(until=0)
+    return sim
 
 
 def network(
