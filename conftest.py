@@ -6,8 +6,6 @@ This file is at the top level so that it applies to ``notebooks/`` as well.
 from __future__ import annotations
 
 import gc
-import os
-from pathlib import Path
 from typing import Any
 
 import pytest
@@ -16,10 +14,7 @@ from hypothesis.internal.conjecture import providers
 
 from tests import kernel, oracles
 from tests.browser import browser, page  # noqa: F401
-from tests.chapters.times import Times
 from tests.effort import examples
-from tests.only import concerns
-from tests.second_try import SecondTry
 from tests.tiers import Tiers, file_of
 
 gc.set_threshold(kernel.GC_THRESHOLD)
@@ -45,6 +40,7 @@ SLOW_FILES = (
     "tests/book/",
     "tests/viz/browser/",
     "tests/lab/browser/",
+    "tests/projects/",
     "tests/chaos/",
     "tests/classroom/test_exercises",
     "tests/agreement/raft/",
@@ -58,10 +54,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
     """Add options. Unlike environment variables, a nested pytest does not see them."""
     parser.addoption("--tier", type=int, choices=(1, 2), help="run only this tier")
     parser.addoption(
-        "--skipped",
-        type=Path,
-        metavar="FILE",
-        help="where tier 1 lists the tests that it skipped, and tier 2 reads them",
+        "--alone", action="store_true", help="with ONLY, omit dependent tests"
     )
     parser.addoption(
         "--fault-seeds",
@@ -70,20 +63,11 @@ def pytest_addoption(parser: pytest.Parser) -> None:
         metavar="N",
         help="also run seeds 0 to N-1 of the standard fault suite",
     )
-    parser.addoption(
-        "--second-try",
-        type=Path,
-        metavar="FILE",
-        help="where to list the files whose failures may be caused by a busy machine",
-    )
 
 
 def pytest_configure(config: pytest.Config) -> None:
-    """Register the plugins for tiers, processor time and retries."""
+    """Register the plugin that selects tests, and set nbval up."""
     config.pluginmanager.register(Tiers(config))
-    config.pluginmanager.register(Times())
-    if listing := config.getoption("second_try", None):
-        config.pluginmanager.register(SecondTry(listing))
     if config.getoption("nbval", False):
         import nbval.kernel
 
@@ -108,16 +92,7 @@ def pytest_make_collect_report(collector: pytest.Collector) -> Any:
 
 
 def pytest_collection_modifyitems(items: list[pytest.Item]) -> None:
-    """Keep the tests of the chapters in LESSONS_ONLY, and put slow files first."""
-    chapters = os.environ.get("LESSONS_ONLY", "").split(" ")
-    items[:] = [
-        item
-        for item in items
-        if any(
-            concerns(chapter, item.nodeid, bool(item.get_closest_marker("extended")))
-            for chapter in chapters
-        )
-    ]
+    """Put slow files first."""
     items.sort(key=_starting_order)  # Stable, so a file's tests keep their order.
 
 
@@ -135,10 +110,10 @@ def pytest_collection_finish() -> None:
 
 
 def pytest_terminal_summary(terminalreporter: Any) -> None:
-    """Name the conformance suites that were not run."""
+    """Count the conformance suites that were not run."""
     skipped = terminalreporter.stats.get("skipped", [])
     if suites := oracles.skipped_suites(str(report.longrepr) for report in skipped):
         terminalreporter.write_line(
             f"Third-party conformance cases were not run for {len(suites)} suites "
-            f"(see CONTRIBUTING.md): {', '.join(suites)}."
+            "(see tests/README.md)."
         )

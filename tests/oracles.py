@@ -3,7 +3,7 @@
 Cases recorded for this book are in ``tests/data``. Cases derived from other projects
 are not distributed with the repository. They are read from the directory named by
 ``LESSONS_ORACLES`` (by default ``../shared/oracles``), and a test that depends on them
-is marked with ``needs``. CONTRIBUTING.md lists their sources.
+is marked with ``needs``. tests/README.md lists their sources.
 """
 
 from __future__ import annotations
@@ -31,7 +31,7 @@ def needs(suite: str) -> pytest.MarkDecorator:
     With ``LESSONS_CONFORMANCE=required``, their absence is an error instead.
     """
     is_missing = not (FOLDER / suite).is_dir()
-    reason = f"{NOT_FOUND}{suite} (see LESSONS_ORACLES in CONTRIBUTING.md)"
+    reason = f"{NOT_FOUND}{suite} (see LESSONS_ORACLES in tests/README.md)"
     if is_missing and os.environ.get("LESSONS_CONFORMANCE") == "required":
         pytest.fail(f"LESSONS_CONFORMANCE=required, but {reason}", pytrace=False)
     return pytest.mark.skipif(is_missing, reason=reason)

@@ -1,33 +1,45 @@
 """``ONLY`` selects everything that a change to one chapter can break."""
 
 import os
-from pathlib import Path
 
 import pytest
 
 import make
-from make import SHARED_TESTS
-from tests.only import BOOK_WIDE, concerns
+from tests.only import WHOLE_BOOK, concerns
 
 
 @pytest.mark.parametrize(
-    ("test", "is_chosen"),
+    ("test", "tiers"),
     [
-        ("tests/problems/test_problems.py::test_answers[raft-1]", True),
-        ("tests/problems/test_problems.py::test_answers[examination_1-2]", True),
-        ("tests/chapters/test_growth.py::test_every_chapter", True),
-        ("tests/test_doctests.py::test_examples[lessons.minimal.raft]", True),
-        ("tests/chapters/test_growth.py::test_work[agreement/paxos-decide]", False),
-        ("tests/lab/test_api.py::test_undo", False),
+        ("tests/agreement/raft/test_edits.py::test", [1, 2]),
+        ("tests/test_doctests.py::test[lessons.minimal.raft]", [1, 2]),
+        ("tests/agreement/test_edited_listings.py::test[raft-RaftServer]", [1, 2]),
+        # Chapters that build on Raft, and one that does not.
+        ("notebooks/agreement/replicated_kv.ipynb::Cell 1", [1, 2]),
+        ("tests/chapters/test_growth.py::test[capstone/user_service-get]", [1, 2]),
+        ("tests/chapters/test_growth.py::test[foundations/clocks-tick]", []),
+        ("tests/foundations/clocks/test_time.py::test", []),
+        # Shared tests that use Raft, and some that do not name it.
+        ("tests/page/browser/test_edited_lab.py::test", [1, 2]),
+        ("tests/net/test_message_registry.py::test", [1, 2]),
+        ("tests/book/test_reading_times.py::test", [1]),
+        ("tests/check/consistency/test_linearizable.py::test", [1]),
     ],
 )
-def test_the_selection_for_raft(test: str, is_chosen: bool) -> None:
-    assert test.startswith(SHARED_TESTS)
-    assert concerns("agreement/raft", test, is_extended=False) == is_chosen
+@pytest.mark.extended
+def test_the_selection_for_raft(test: str, tiers: list[int]) -> None:
+    assert (make.ROOT / test.partition("::")[0]).exists()
+    chosen = [tier for tier in (1, 2) if concerns("agreement/raft", test, tier == 2)]
+    assert chosen == tiers
 
 
-def test_the_book_wide_tests_are_collected() -> None:
-    assert all(path.startswith(SHARED_TESTS) for path in BOOK_WIDE)
+def test_a_problem_on_any_sheet_may_use_the_chapter() -> None:
+    test = "tests/problems/test_problems.py::test_answers[clocks-1]"
+    assert concerns("agreement/raft", test, is_extended=False)
+
+
+def test_the_tests_of_the_whole_book_exist() -> None:
+    assert all((make.ROOT / file).exists() for file in WHOLE_BOOK)
 
 
 @pytest.mark.parametrize(
@@ -35,18 +47,18 @@ def test_the_book_wide_tests_are_collected() -> None:
     ["test-extended", "notebooks", "slides", "sweep", "mutation", "detection", "smoke"],
 )
 def test_every_task_accepts_the_same_names(
-    monkeypatch: pytest.MonkeyPatch, tmp_path: Path, task: str
+    monkeypatch: pytest.MonkeyPatch, task: str
 ) -> None:
     commands: list[str] = []
     monkeypatch.chdir(make.ROOT)
     monkeypatch.setattr(os, "environ", {})
-    monkeypatch.setattr(make, "RETRY_LIST", tmp_path / "retry")
     monkeypatch.setattr(make.environment, "ensure", lambda level: None)
     monkeypatch.setattr(make, "run", lambda *words: commands.append(" ".join(words)))
     for name in ("raft", "agreement/raft", "notebooks/agreement/raft.ipynb"):
         commands.clear()
         make.main([task, f"ONLY={name} crdts"])
-        run = " ".join(commands)
+        is_test = task == "test-extended"
+        run = os.environ["LESSONS_ONLY"] if is_test else " ".join(commands)
         assert "agreement/raft" in run and "replication/crdts" in run
     with pytest.raises(SystemExit, match="Try ONLY=paxos"):
         make.main([task, "ONLY=paxoss"])

@@ -1,4 +1,4 @@
-"""Every test and notebook cell belongs to a tier, and none is lost by being skipped."""
+"""Every test belongs to exactly one run, and only browser tests are retried."""
 
 from __future__ import annotations
 
@@ -10,12 +10,15 @@ from pathlib import Path
 
 import nbformat
 import pytest
+from curriculum_data import read_curriculum
 
+from lessons.chapters import full_name
 from lessons.real import Missing, client
 from lessons.real.binaries import Binary
+from tests.effort import SAMPLE, SHORT_ROUTE, one_in
 from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT, SRC
-from tests.tiers import is_self_contained, missing_dependency
+from tests.tiers import missing_dependency
 
 TESTS = """
 import os, pytest
@@ -24,29 +27,42 @@ from lessons.real import client
 @pytest.fixture
 def browser(): pass
 
-def test_plain(): pass
+@pytest.mark.parametrize("site, inside", [(1, 2)])  # Parameters, not fixtures.
+def test_plain(site, inside): pass
 def test_with_fixture(browser): pass
 
 @pytest.mark.extended
 def test_marked(): pass
 
+@pytest.mark.long
+@pytest.mark.parametrize("chapter", ["agreement/paxos"])
+def test_long(chapter): pass
+
 def test_needs_package():
     client("json" if os.environ["INSTALLED"] else "no_such_module", "package")
 """
-MODULE_THAT_NEEDS_PACKAGE = """
-import os, pytest
-if not os.environ["INSTALLED"]:
-    pytest.skip("not installed", allow_module_level=True)
-def test_in_skipped_module(): pass
+FAILING_ONCE = """
+import pytest
+tries = []
+
+@pytest.fixture(scope="module")
+def browser(): pass
+
+def attempt(name):
+    tries.append(name)
+    assert tries.count(name) > 1
+
+def test_busy(browser): attempt("busy")
+def test_broken(browser): assert False
+def test_race(): attempt("race")
 """
 CELL = 'import os\nprint("42" if os.environ["INSTALLED"] else "etcd is missing: ...")'
 
 
 @pytest.fixture
 def project(tmp_path: Path) -> Path:
-    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers = extended")
+    (tmp_path / "pytest.ini").write_text("[pytest]\nmarkers = extended\n  long")
     (tmp_path / "test_a.py").write_text(TESTS)
-    (tmp_path / "test_b.py").write_text(MODULE_THAT_NEEDS_PACKAGE)
     output = nbformat.v4.new_output("stream", text="42\n")
     cells = [
         nbformat.v4.new_code_cell("unrelated = 1", execution_count=1),
@@ -57,12 +73,13 @@ def project(tmp_path: Path) -> Path:
 
 
 def outcomes(project: Path, *options: str, **variables: str) -> set[tuple[str, str]]:
-    command = [sys.executable, "-m", "pytest", "-pconftest", "-rpf", *options]
-    command += ["--nbval", "--nbval-current-env", "--skipped=skipped.txt"]
+    command = [sys.executable, "-m", "pytest", "-pconftest", "-rpfR", *options]
+    command += ["--nbval", "--nbval-current-env"]
     environment = {
         **os.environ,
         "PYTHONPATH": os.pathsep.join([str(SRC), str(ROOT)]),
         "LESSONS_ONLY": "",
+        "LESSONS_LONG": "",
         "LESSONS_SERVERS": "",
         **variables,
     }
@@ -74,21 +91,55 @@ def outcomes(project: Path, *options: str, **variables: str) -> set[tuple[str, s
         text=True,
         timeout=COMMAND_TIMEOUT,
     )
-    return set(re.findall(r"^(PASSED|FAILED) \S+::(Cell \d|\w+)", result.stdout, re.M))
+    return set(
+        re.findall(r"^(PASSED|FAILED|RERUN) \S+::(Cell \d|\w+)", result.stdout, re.M)
+    )
 
 
 @pytest.mark.extended
 def test_the_two_tiers_run_every_test_exactly_once(project: Path) -> None:
     first = outcomes(project, "--tier=1", "-n1", INSTALLED="")
     assert first == {("PASSED", "test_plain"), ("PASSED", "Cell 0")}
-    second = outcomes(project, "--tier=2", INSTALLED="yes")
-    assert second == {
-        ("PASSED", "test_with_fixture"),
-        ("PASSED", "test_marked"),
-        ("PASSED", "test_needs_package"),
-        ("PASSED", "test_in_skipped_module"),
-        ("PASSED", "Cell 1"),
+    second = outcomes(project, "--tier=2")
+    assert second == {("PASSED", "test_with_fixture"), ("PASSED", "test_marked")}
+
+
+@pytest.mark.extended
+def test_a_case_outside_the_sample_runs_on_request(project: Path) -> None:
+    long, plain = ("PASSED", "test_long"), ("PASSED", "test_plain")
+    only = {"LESSONS_ONLY": "agreement/paxos"}
+    assert outcomes(project, "-m", "long") == {long}
+    assert outcomes(project, "test_a.py", LESSONS_LONG="1") >= {long, plain}
+    assert outcomes(project, "test_a.py", "--tier=1", **only) >= {long, plain}
+    assert outcomes(project, "--alone", **only) == {long}
+
+
+@pytest.mark.extended
+def test_only_a_browser_test_is_retried_and_it_is_named(project: Path) -> None:
+    (project / "test_b.py").write_text(FAILING_ONCE)
+    assert outcomes(project, "test_b.py", "-n1") == {
+        ("RERUN", "test_busy"),
+        ("PASSED", "test_busy"),
+        ("RERUN", "test_broken"),
+        ("FAILED", "test_broken"),
+        ("FAILED", "test_race"),
     }
+
+
+def test_the_sample_has_the_short_route_and_only_chapters_that_exist() -> None:
+    entries = [chapter for part in read_curriculum() for chapter in part.chapters]
+    route = {full_name(chapter.slug) for chapter in entries if chapter.short_route}
+    assert route == set(SHORT_ROUTE) <= set(SAMPLE)
+    assert tuple(map(full_name, SAMPLE)) == SAMPLE
+
+
+def test_sampling_a_table_keeps_its_rows_and_their_marks() -> None:
+    last = pytest.param(5, 6, marks=pytest.mark.extended, id="last")
+    cases = one_in(2, ["one", (2, 3), 4, last])
+    assert [case.values for case in cases] == [("one",), (2, 3), (4,), (5, 6)]
+    marks = [[mark.name for mark in case.marks] for case in cases]
+    assert marks == [[], ["long"], [], ["extended", "long"]]
+    assert cases[-1].id == "last"
 
 
 @pytest.mark.extended
@@ -105,11 +156,6 @@ def test_the_messages_for_a_missing_server_and_client_are_recognised() -> None:
     for error in (no_server.value, no_client.value):
         assert missing_dependency([{"data": {"text/plain": repr(error)}}]) == str(error)
     assert missing_dependency([{"text": "Every replica has the value."}]) is None
-
-
-def test_a_cell_that_uses_an_earlier_variable_is_not_self_contained() -> None:
-    assert is_self_contained(["from a import f, g\nf()", "print(g())"])
-    assert not is_self_contained(["from a import f\nf(table)"])
 
 
 @pytest.mark.extended
@@ -133,7 +179,7 @@ def test_the_configuration_also_applies_to_a_single_notebook() -> None:
 
 
 def test_no_assertion_accepts_a_missing_library() -> None:
-    """Raise ``Missing`` instead: the second tier retries only the skipped tests."""
+    """Raise ``Missing`` instead: it fails the test where servers are required."""
     excuse = re.compile(r"Missing\)\s+or\b|\bor\s+isinstance\(\w+, Missing\)")
     files = Path(__file__).parent.rglob("*.py")
     assert not [file for file in files if excuse.search(file.read_text("utf8"))]

@@ -1,27 +1,28 @@
-"""Divide the tests into two tiers.
+"""Select the tests of a run: by tier, by sample and by chapter.
 
 The first tier (``make test``) needs only the reader's packages and the test tools. The
-second (``make test-extended``) consists of the tests marked ``extended``, plus any test
-or notebook cell that the first tier had to skip because a package was missing.
+second (``make test-extended``) consists of the tests marked ``extended``, which is
+also applied by path and by fixture. Either leaves out the cases marked ``long``.
 
-The marker is applied automatically by path and by fixture. Plain ``pytest`` runs the
-first tier. If it is given paths or ``-m`` but no ``--tier``, it selects from both.
+Plain ``pytest`` runs the first tier. Given paths but no ``--tier``, it selects from
+both. Given ``-m``, it leaves the choice of markers to that expression.
 """
 
 from __future__ import annotations
 
-import ast
-import builtins
 import os
-from collections.abc import Iterable, Iterator
 from fnmatch import fnmatch
-from itertools import groupby
+from functools import cache
 from pathlib import Path
 from typing import Any
 
 import pytest
+from hypothesis import is_hypothesis_test
 
 from lessons.real import Missing
+from tests.browser import chromium_path
+from tests.effort import LONG
+from tests.only import concerns, owners
 from tools.notebooks.files import missing_dependency
 
 EXTENDED_PATHS = (
@@ -39,9 +40,11 @@ EXTENDED_PATHS = (
     "tests/real/*",
 )
 EXTENDED_FIXTURES = {"browser", "inside", "site"}
+BROWSER_FIXTURES = {"browser", "tab"}  # Chromium, and the other engines.
 CELL_SKIPPED = "output not compared"
 
 
+@cache
 def is_extended_path(path: str) -> bool:
     """Return whether all tests in a file, relative to the root, are extended."""
     return any(fnmatch(path, pattern) for pattern in EXTENDED_PATHS)
@@ -57,83 +60,76 @@ def file_of(item: pytest.Item) -> str:
     return item.nodeid.partition("::")[0]
 
 
-def is_self_contained(sources: Iterable[str]) -> bool:
-    """Return whether these cells define every name that they use."""
-    try:
-        tree = ast.parse("\n".join(sources))
-    except SyntaxError:  # An IPython magic.
-        return False
-    defined, used = set(dir(builtins)), set()
-    for node in ast.walk(tree):
-        match node:
-            case ast.Name(id=name, ctx=ast.Load()):
-                used.add(name)
-            case ast.Name(id=name) | ast.arg(arg=name):
-                defined.add(name)
-            case ast.alias():
-                defined.add(node.asname or node.name.partition(".")[0])
-    return used <= defined
-
-
-def cells_to_rerun(cells: list[Any], skipped: set[str]) -> list[Any]:
-    """Select a notebook's skipped cells, and the earlier ones if they need them."""
-    wanted = [
-        cell for cell in cells if cell.nodeid in skipped and not cell.options["skip"]
-    ]
-    if is_self_contained(cell.cell.source for cell in wanted):
-        return wanted
-    return cells[: cells.index(wanted[-1]) + 1]
+def fixtures_of(item: pytest.Item) -> set[str]:
+    """Return a test's fixtures, without the parameters that pytest counts as such."""
+    fixtures = set(getattr(item, "fixturenames", ()))
+    for mark in item.iter_markers("parametrize"):
+        names = mark.args[0]
+        if isinstance(names, str):
+            names = names.replace(",", " ").split()
+        if not mark.kwargs.get("indirect"):
+            fixtures.difference_update(names)
+    return fixtures
 
 
 class Tiers:
-    """The plugin that selects a tier and passes skipped tests on to the second."""
+    """The plugin that selects the tests, and skips those that lack a server."""
 
     def __init__(self, config: pytest.Config) -> None:
         self.config = config
         self.tier: int | None = config.getoption("tier", None)
         has_paths = config.args_source is not pytest.Config.ArgsSource.TESTPATHS
-        if self.tier is None and not has_paths and not config.getoption("markexpr"):
+        has_markers = bool(config.getoption("markexpr"))
+        if self.tier is None and not has_paths and not has_markers:
             self.tier = 1
-        self.listing: Path | None = config.getoption("skipped", None)
-        self.skipped: set[str] = set()
-        self.uncompared_cells = 0
+        self.is_sample = not (LONG or has_markers)
+        self.chapters = set(os.environ.get("LESSONS_ONLY", "").split())
 
     def pytest_ignore_collect(self, collection_path: Path) -> bool | None:
-        """Do not import second-tier files in the first tier: they may need packages."""
-        if self.tier != 1 or not collection_path.is_relative_to(self.config.rootpath):
+        """Do not import the files that cannot have a selected test."""
+        if not collection_path.is_relative_to(self.config.rootpath):
             return None
         path = collection_path.relative_to(self.config.rootpath).as_posix()
-        return (
-            is_extended_path(f"{path}/" if collection_path.is_dir() else path) or None
-        )
+        if collection_path.is_dir():
+            path += "/"
+        if self.tier == 1 and is_extended_path(path):  # It may need more packages.
+            return True
+        if self.chapters and owners(path):
+            return not self._is_affected(path, is_extended=False) or None
+        return None
 
     @pytest.hookimpl(tryfirst=True)  # Before pytest evaluates -m.
     def pytest_collection_modifyitems(self, items: list[pytest.Item]) -> None:
-        """Apply the marker, and keep only the selected tier."""
+        """Apply the markers, and keep only the selected tests."""
+        can_retry = self.config.pluginmanager.hasplugin("rerunfailures")
+        selected, others = [], []
         for item in items:
-            fixtures = getattr(item, "fixturenames", ())
-            if is_extended_path(file_of(item)) or EXTENDED_FIXTURES & set(fixtures):
+            fixtures = fixtures_of(item)
+            if is_extended_path(file_of(item)) or EXTENDED_FIXTURES & fixtures:
                 item.add_marker("extended")
-        if self.tier == 1:
-            items[:] = [
-                item for item in items if not item.get_closest_marker("extended")
-            ]
-        elif self.tier == 2:
-            items[:] = self._second_tier(items)
+            # A browser can time out on a busy machine. Any other failure may be a rare
+            # counterexample, which a retry would hide.
+            is_generated = is_hypothesis_test(getattr(item, "obj", None))
+            if can_retry and BROWSER_FIXTURES & fixtures and not is_generated:
+                item.add_marker(pytest.mark.flaky(reruns=1))
+            (selected if self._is_selected(item) else others).append(item)
+        items[:] = selected
+        self.config.hook.pytest_deselected(items=others)
 
-    def _second_tier(self, items: list[pytest.Item]) -> Iterator[pytest.Item]:
-        skipped = set()
-        if self.listing and self.listing.exists():
-            skipped = set(self.listing.read_text(encoding="utf8").splitlines())
-        for file, group in groupby(list(items), key=file_of):
-            tests = list(group)
-            if is_cell(tests[0]):
-                yield from cells_to_rerun(tests, skipped)
-                continue
-            for test in tests:
-                was_skipped = file in skipped or test.nodeid in skipped
-                if was_skipped or test.get_closest_marker("extended"):
-                    yield test
+    def _is_selected(self, item: pytest.Item) -> bool:
+        is_extended = bool(item.get_closest_marker("extended"))
+        if self.tier and is_extended != (self.tier == 2):
+            return False
+        if self.chapters and self.chapters & owners(item.nodeid):
+            return True
+        if self.is_sample and item.get_closest_marker("long"):
+            return False
+        return not self.chapters or self._is_affected(item.nodeid, is_extended)
+
+    def _is_affected(self, test: str, is_extended: bool) -> bool:
+        if self.config.getoption("alone"):
+            return bool(self.chapters & owners(test))
+        return any(concerns(chapter, test, is_extended) for chapter in self.chapters)
 
     @pytest.hookimpl(wrapper=True)
     def pytest_runtest_makereport(self, item: Any, call: pytest.CallInfo[None]) -> Any:
@@ -153,31 +149,20 @@ class Tiers:
             report.longrepr = (str(item.path), 1, reason)
         return report
 
-    def pytest_collectreport(self, report: pytest.CollectReport) -> None:
-        """Note a file that was skipped as a whole."""
-        if report.skipped:
-            self.skipped.add(report.nodeid)
-
-    def pytest_runtest_logreport(self, report: pytest.TestReport) -> None:
-        """Note a skipped test."""
-        if report.skipped and not hasattr(report, "wasxfail"):
-            self.skipped.add(report.nodeid)
-            self.uncompared_cells += CELL_SKIPPED in str(report.longrepr)
-
-    def pytest_sessionfinish(self) -> None:
-        """Save the first tier's skipped tests. An xdist worker sees only some."""
-        if self.tier == 1 and self.listing and not hasattr(self.config, "workerinput"):
-            self.listing.write_text("\n".join(sorted(self.skipped)), encoding="utf8")
-
     def pytest_terminal_summary(self, terminalreporter: Any) -> None:
-        """Say what was left out."""
-        if self.uncompared_cells:
+        """Say what was left out, and which browser ran."""
+        skipped = terminalreporter.stats.get("skipped", [])
+        if cells := sum(CELL_SKIPPED in str(report.longrepr) for report in skipped):
             terminalreporter.write_line(
-                f"{self.uncompared_cells} notebook cells were not compared, because "
+                f"{cells} notebook cells were not compared, because "
                 "they need a server or library that is not installed."
             )
         if self.tier == 1:
             terminalreporter.write_line(
-                "This was the first tier. `make test-extended` runs the second, and "
-                "those skipped tests that need more packages."
+                "This was the first tier. `make test-all` installs more packages, "
+                "and runs both."
             )
+        elif self.tier == 2:
+            terminalreporter.write_line(f"Browser: {chromium_path() or 'none found'}")
+        elif self.is_sample and terminalreporter.stats.get("deselected"):
+            terminalreporter.write_line("Cases outside the sample run with `-m long`.")

@@ -44,7 +44,7 @@ jobs:
       image: debian:12
       # An init process reaps the servers that tests kill. Browsers need shared memory.
       options: --init --shm-size=2g
-    timeout-minutes: 240
+    timeout-minutes: 360
     env:
       LANG: C.UTF-8
     steps:

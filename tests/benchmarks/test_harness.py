@@ -55,7 +55,6 @@ from benchmarks.timing import Implementation, Timing, UnequalWork, Work, time_al
 from benchmarks.workflow import replays
 from lessons.real import Missing
 from tests.browser import chromium_path
-from tests.effort import long_only
 from tests.extras import without
 from tools.site import HTML
 
@@ -213,7 +212,7 @@ def test_a_table_right_aligns_numbers() -> None:
 @pytest.mark.parametrize(
     "name",
     [
-        pytest.param(name, marks=long_only if name == "boot" else ())
+        pytest.param(name, marks=pytest.mark.long if name == "boot" else ())
         for name in CATALOGUE
     ],
 )

@@ -1,7 +1,9 @@
 """Every reading time comes from the formula that the book states."""
 
+import pytest
+
 from tools.notebooks import times
-from tools.notebooks.files import ROOT, Cell, code_cell
+from tools.notebooks.files import ROOT, Cell, Notebook, code_cell, source_of
 
 TEN_MINUTES = "word " * 1300
 
@@ -11,8 +13,22 @@ def text(source: str) -> Cell:
 
 
 def test_the_stated_times_are_up_to_date() -> None:
-    outdated = [path.name for path in times.corrections()]
+    # One word can change the rounding, and correcting a typo must not fail a test.
+    outdated = [path.name for path in times.corrections(tolerance=times.ROUNDING)]
     assert outdated == [], "run: python -m tools.notebooks times"
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("change", "is_outdated"), [(-5, False), (10, True)])
+def test_a_stated_time_may_be_one_step_out(
+    change: int, is_outdated: bool, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def changed(notebook: Notebook) -> int:
+        prose = " ".join(map(source_of, notebook["cells"]))
+        return int(times.PAGE_TIME.findall(prose)[0]) + change
+
+    monkeypatch.setattr(times, "minutes", changed)
+    assert bool(times.corrections(tolerance=times.ROUNDING)) == is_outdated
 
 
 def test_the_book_states_the_formula() -> None:

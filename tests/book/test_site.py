@@ -19,7 +19,6 @@ from tests.book.visits import (
     phone_width,
 )
 from tests.browser import artifacts
-from tests.effort import long_only
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -138,7 +137,7 @@ def test_dark_pages_are_dark_and_readable(page: Page, address: str, name: str) -
     assert accessibility_violations(page, known=set()) == []
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("name", MAIN_PAGES)
 def test_screenshots_are_saved(page: Page, address: str, name: str) -> None:
     page.goto(f"{address}/{name}.html")

@@ -12,7 +12,6 @@ from lessons.check.sweeps.registry import chapters, offers
 from lessons.classroom import wrong_designs
 from lessons.node import Node
 from lessons.sim import Simulation
-from tests.effort import long_only
 from tools.detection import measure as measuring
 from tools.detection.designs import Design, designs, further_symptoms
 from tools.detection.measure import Budget, find_symptom, measure
@@ -87,7 +86,7 @@ def test_a_design_takes_effect_however_the_scenario_uses_its_class(chapter, key)
     assert measure(chapter, key, Budget(seed + 1, 60), just_before).seeds == (seed,)
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="the measurement forks")
 @pytest.mark.filterwarnings("ignore:.*multi-threaded.*fork:DeprecationWarning")

@@ -29,7 +29,7 @@ from lessons.classroom.edit_search import MAX_SETBACKS, Search
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
 from tests.edits import edited, report_on, sources
-from tests.effort import LONG, long_only
+from tests.effort import LONG
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of, tags_of
 
@@ -93,7 +93,7 @@ def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -
     assert "cannot draw" not in report.html()
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_the_listing_passes_300_seeds(chapter: str) -> None:

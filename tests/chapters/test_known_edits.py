@@ -16,7 +16,6 @@ import pytest
 from lessons.chapters import full_name
 from lessons.classroom import check_edit
 from lessons.classroom.editing import restore_listings, run_listing, versions
-from tests.effort import long_only
 
 EDITS = json.loads(Path(__file__).with_name("known_edits.json").read_text("utf8"))
 
@@ -34,7 +33,7 @@ def test_every_edit_still_fits_its_listing() -> None:
         compile(changed_listing(edit), edit["name"], "exec")
 
 
-@long_only
+@pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize(
     "edit", EDITS, ids=lambda edit: f"{full_name(edit['chapter'])}-{edit['name']}"

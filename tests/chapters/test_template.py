@@ -10,12 +10,21 @@ from pathlib import Path
 
 import pytest
 
-from make import SHARED_TESTS
 from tests.processes import COMMAND_TIMEOUT
 from tools.chapter import __main__ as generator
 from tools.notebooks.files import ROOT
 
 NAME = "capstone/zebra_crossing_service"
+EACH_CHAPTER = (
+    "tests/book",
+    "tests/chapters",
+    "tests/classroom",
+    "tests/lab",
+    "tests/recovery",
+    "tests/serve",
+    "tests/test_doctests.py",
+    "tests/test_simulated.py",
+)
 ENTRY = """
     - slug: zebra_crossing_service
       name: Zebra crossings
@@ -26,7 +35,31 @@ ENTRY = """
 
 
 @pytest.mark.extended
-def test_a_generated_chapter_passes_the_checks_of_a_chapter(tmp_path: Path) -> None:
+@pytest.mark.parametrize(
+    "selection",
+    [
+        pytest.param(["--tier=1", "--alone", f"tests/{NAME}", *EACH_CHAPTER], id="own"),
+        pytest.param(
+            ["--tier=1", *EACH_CHAPTER, "tests/test_architecture.py"],
+            marks=pytest.mark.long,
+            id="shared",
+        ),
+        pytest.param(
+            [
+                "--tier=2",
+                "--alone",
+                "tests/chapters",
+                "tests/classroom",
+                "tests/book/test_slides.py",
+            ],
+            marks=pytest.mark.long,
+            id="second tier",
+        ),
+    ],
+)
+def test_a_generated_chapter_passes_the_checks_of_a_chapter(
+    selection: list[str], tmp_path: Path
+) -> None:
     generated = shutil.ignore_patterns(".*", "_build", "build", "dist", "venv")
     shutil.copytree(ROOT, tmp_path, ignore=generated, dirs_exist_ok=True)
     with (tmp_path / "book" / "curriculum.yml").open("a") as curriculum:
@@ -38,15 +71,7 @@ def test_a_generated_chapter_passes_the_checks_of_a_chapter(tmp_path: Path) -> N
     for command in (
         ["tools.chapter", NAME],
         ["ruff", "check", *(f"{top}/{NAME}" for top in ("src/lessons", "exercises"))],
-        ["pytest", "-q", "--tier=1", f"tests/{NAME}", *SHARED_TESTS],
-        [
-            "pytest",
-            "-q",
-            "--tier=2",
-            "tests/chapters",
-            "tests/classroom",
-            "tests/book/test_slides.py",
-        ],
+        ["pytest", "-q", *selection],
     ):
         done = subprocess.run(
             [sys.executable, "-m", *command],

@@ -26,7 +26,6 @@ from lessons.classroom.handout import handout
 from lessons.trace.edits import edited_modules
 from tests.classroom.pasting import pasted_solution
 from tests.edits import edited, sources
-from tests.effort import long_only
 
 PAXOS = "agreement/paxos"
 LISTING = "lessons.minimal.paxos"
@@ -178,7 +177,7 @@ def test_the_exercise_comes_just_before_the_lab(path: Path) -> None:
 @pytest.mark.parametrize(
     "path",
     [
-        pytest.param(path, marks=() if path.parent.name in SAMPLE else long_only)
+        pytest.param(path, marks=() if path.parent.name in SAMPLE else pytest.mark.long)
         for path in WRITTEN
     ],
     ids=place,

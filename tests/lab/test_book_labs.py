@@ -26,7 +26,7 @@ from lessons.lab.stage import LAPTOP, PHONE
 from lessons.lab.state import from_text
 from lessons.node import DiskFull
 from lessons.replication.crdts.study.lab.small import LABS as SMALL
-from tests.effort import LONG, long_only
+from tests.effort import LONG
 from tests.lab.playing import play, wait, wander
 
 SLOW = (
@@ -49,7 +49,9 @@ NUMBERS = [
     for number, _ in enumerate(find(name).challenges, start=1)
 ]
 CHALLENGES = [case(*pair) for pair in NUMBERS]
-WANDERED = [case(*pair, if_slow=(pytest.mark.extended, long_only)) for pair in NUMBERS]
+WANDERED = [
+    case(*pair, if_slow=(pytest.mark.extended, pytest.mark.long)) for pair in NUMBERS
+]
 
 
 def assert_equals_its_replay(session: Session) -> None:

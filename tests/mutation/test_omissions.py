@@ -7,7 +7,6 @@ import pytest
 
 from lessons.chapters import chapters
 from lessons.classroom.sections import functions
-from tests.effort import long_only
 from tools.mutation import omissions
 from tools.mutation.__main__ import harmless
 
@@ -34,7 +33,7 @@ def test_each_omission_is_made_alone() -> None:
 
 
 @pytest.mark.extended
-@long_only
+@pytest.mark.long
 @pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork")
 @pytest.mark.parametrize("chapter", chapters())
 def test_every_omission_is_found_or_explained(chapter: str, tmp_path: Path) -> None:

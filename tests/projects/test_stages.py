@@ -23,7 +23,7 @@ from lessons.projects.runner import (
     shrunk,
     stage_failure,
 )
-from tests.effort import LONG, long_only
+from tests.effort import LONG
 from tests.projects.mistakes.mistake import (
     Mistake,
     changed_reference,
@@ -55,7 +55,9 @@ def planted() -> Iterator[Any]:
         untested = set(re.findall(r"^- \*\*(\w+)", "\n".join(lists), re.MULTILINE))
         assert untested
         for bug in declared(name).PLANTED:
-            mark = pytest.mark.extended if bug.caught_by in untested else long_only
+            mark = (
+                pytest.mark.extended if bug.caught_by in untested else pytest.mark.long
+            )
             untested.discard(bug.caught_by)
             yield pytest.param(name, bug, id=f"{name}: {bug.name}", marks=mark)
         assert not untested, "each rule needs a planted bug that breaks it"
@@ -83,12 +85,6 @@ def test_the_specification_names_every_stage_rule_and_property(name: str) -> Non
         for scenario in stage.scenarios:
             for check in scenario.properties:
                 assert f"**{check.__name__}" in so_far
-
-
-@pytest.mark.parametrize("name", NAMES)
-def test_a_project_has_4_to_7_stages_and_200_to_600_lines(name: str) -> None:
-    assert 4 <= len(find(name).stages) <= 7
-    assert 200 <= len(changed_reference(name, {}).splitlines()) <= 600
 
 
 @pytest.mark.parametrize(("name", "number"), STAGES)

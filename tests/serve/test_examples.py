@@ -20,7 +20,6 @@ from lessons.net.control import kind_of
 from lessons.node import RpcError
 from lessons.simulated import SimulatedCluster, simulate
 from lessons.trace import Returned
-from tests.effort import long_only
 from tests.serving import serving
 
 CHAPTERS = [name.partition("/")[2] for name in chapters_with_cluster()]
@@ -28,7 +27,7 @@ ALWAYS_SERVED = ("raft",)
 START_TIME = 10.0  # Virtual seconds.
 MAX_TIME = 120.0
 FAILOVER_TIME = 12.0
-SLOW_MARKS = [pytest.mark.extended, long_only]
+SLOW_MARKS = [pytest.mark.extended, pytest.mark.long]
 
 
 def check_output(code: str, output: str) -> None:
@@ -113,7 +112,7 @@ def test_an_example_works_without_a_redundant_server(
 @pytest.mark.parametrize(
     "chapter",
     [
-        pytest.param(name, marks=[] if name in ALWAYS_SERVED else [long_only])
+        pytest.param(name, marks=[] if name in ALWAYS_SERVED else [pytest.mark.long])
         for name in CHAPTERS
     ],
 )

@@ -26,7 +26,7 @@ UNCOUNTED = ("Deeper:", "Exercises", "Write it yourself", "Your turn")
 HEADING = re.compile(r"(#{2,6}) (.+)")
 #: Folded answers, and the targets of links.
 UNSEEN = re.compile(r'<details.*?</details>|\]\([^\s)]+(?:\s+"[^"]*")?\)', re.S)
-PAGE_TIME = re.compile(r"An estimated \d+ minutes")
+PAGE_TIME = re.compile(r"An estimated (\d+) minutes")
 #: The pages that give totals, and the words that precede each route's hours there.
 OVERVIEWS = (ROOT / "README.md", ROOT / "book" / "index.md")
 ROUTES = {"short": "short route", "principles": "Principles", "systems": "Systems"}
@@ -70,13 +70,25 @@ def hours(route: str, estimates: Mapping[str, int]) -> int:
     return round(total / 60)
 
 
-def corrections() -> dict[Path, str]:
+def _estimate(path: Path, tolerance: int) -> int:
+    """Return the minutes that a page states if they are close, else the formula's."""
+    computed = minutes(read(path))
+    stated = PAGE_TIME.search(path.read_text(encoding="utf8"))
+    if stated and abs(int(stated[1]) - computed) <= tolerance:
+        return int(stated[1])
+    return computed
+
+
+def corrections(tolerance: int = 0) -> dict[Path, str]:
     """Return the new text of each file whose times differ from the formula's.
+
+    Args:
+        tolerance: The minutes by which a page may differ without being corrected.
 
     Raises:
         LookupError: A page lacks the phrase that states its time.
     """
-    estimates = {path.stem: minutes(read(path)) for path in all_notebooks()}
+    estimates = {path.stem: _estimate(path, tolerance) for path in all_notebooks()}
     totals = {
         re.compile(rf"({name}\W+)\d+(?=\shours)"): rf"\g<1>{hours(route, estimates)}"
         for route, name in ROUTES.items()

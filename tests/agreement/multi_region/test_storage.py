@@ -9,7 +9,6 @@ from lessons.agreement.multi_region.messages import RegionWrite
 from lessons.agreement.multi_region.study.checks.invariants import confirmed, lost
 from lessons.node import MemoryDisk, RequestId
 from tests.agreement.multi_region.test_failover import node, primary, ran
-from tests.effort import long_only
 
 
 def test_compaction_keeps_exactly_the_entries_that_are_needed():
@@ -73,7 +72,7 @@ def test_log_larger_than_a_message_is_shipped_in_pages(retention, failover):
         assert int(node(sim, "west").log.find(f"key{number % 90}").value[-9:]) == number
 
 
-@long_only
+@pytest.mark.long
 def test_100_000_keys_are_replicated_and_survive_a_failover():
     sim = ran("", 2.0, users=())
     east = node(sim, "east")

@@ -10,7 +10,6 @@ from pathlib import Path
 import pytest
 
 from lessons.classroom.exercise import find
-from tests.effort import long_only
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.engines import Engine, firefox, webkit
 
@@ -72,7 +71,7 @@ def test_a_lab_answers_and_an_exercise_is_solved_after_an_endless_loop(
     tab.sees(LAB, "E joins.")
 
 
-@long_only
+@pytest.mark.long
 def test_a_ring_challenge_is_solved_with_the_mouse(tab: Engine, address: str) -> None:
     def on_ring(turn: float) -> tuple[float, float]:
         ring = f"{LAB}.querySelector('[aria-label=\"The ring: add a node here\"]')"
@@ -93,14 +92,14 @@ def test_a_ring_challenge_is_solved_with_the_mouse(tab: Engine, address: str) ->
     tab.sees(LAB, SOLVED)
 
 
-@long_only
+@pytest.mark.long
 def test_a_crdt_challenge_is_shown(tab: Engine, address: str) -> None:
     tab.open(f"{address}/notebooks/replication/crdts.html")
     play(tab, "Challenge 1", "Show me")
     tab.sees(LAB, "Why it works.")
 
 
-@long_only
+@pytest.mark.long
 def test_a_raft_challenge_is_solved_and_then_broken_by_an_edit(
     tab: Engine, address: str
 ) -> None:
@@ -118,7 +117,7 @@ def test_a_raft_challenge_is_solved_and_then_broken_by_an_edit(
     tab.sees(LAB, "LeaderCompleteness is violated")
 
 
-@long_only
+@pytest.mark.long
 def test_run_all_in_jupyterlite(tab: Engine, address: str) -> None:
     def click(label: str) -> None:
         items = "document.querySelectorAll('.lm-MenuBar-itemLabel, .lm-Menu-itemLabel')"

@@ -29,7 +29,7 @@ from lessons.storage.distributed_sql.study.checks.invariants import (
 )
 from lessons.storage.distributed_sql.study.checks.naive import AbortsWithoutAsking
 from lessons.storage.distributed_sql.study.checks.scenarios import SWEEPS
-from tests.effort import LONG, long_only
+from tests.effort import LONG
 from tests.storage.distributed_sql.bench import Bench
 from tests.storage.distributed_sql.naive import ExpireByAge
 
@@ -233,7 +233,7 @@ def test_the_sweep_rejects_shards_that_abort_without_asking() -> None:
 
 
 @EXTENDED
-@long_only
+@pytest.mark.long
 @pytest.mark.parametrize("first", range(0, 300, 50))
 def test_histories_without_a_coordinator_are_isolated(first: int) -> None:
     result = sweep(SWEEPS["dead_coordinator"], range(first, first + 50))

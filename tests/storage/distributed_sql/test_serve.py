@@ -23,7 +23,7 @@ from lessons.partitioning.sharding import ShardClient
 from lessons.real import postgres
 from lessons.storage.distributed_sql.serve.wire import frame, int16, int32, string
 from lessons.storage.distributed_sql.study.cluster import ORACLES, SQL_SERVERS
-from tests.effort import LONG, long_only
+from tests.effort import LONG
 from tests.serving import (
     MAX_OUTAGE,
     PASSWORD,
@@ -486,7 +486,7 @@ def update_every_shard(db: Any) -> bool:
     return True
 
 
-@long_only
+@pytest.mark.long
 def test_pgbench_with_100_000_accounts(served: Served, db: Any) -> None:
     served.require("pgbench")
     primary_of_first_shard(served)

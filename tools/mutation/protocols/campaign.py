@@ -35,6 +35,8 @@ FULL_PACKAGES = (
 SHARED_TESTS = ("test_counterexamples.py", "test_sweeps.py")
 #: These files pin what a page shows, so even a harmless change can make them fail.
 PRESENTATION = re.compile(r"_(lab|view|landing|frames|figures|experiments|study)\b")
+#: These run other processes or their own edits, instead of the mutant.
+INDIRECT = re.compile(r"test_(serve|real_systems|edits)")
 #: The files that kill the most mutants per second run first.
 LIKELY_KILLERS = re.compile(r"test_(safeguards|figure_\d|minimal|counterexamples)")
 
@@ -102,6 +104,7 @@ class Campaign:
         files = sorted((ROOT / "tests" / self.chapter).glob("test_*.py"))
         if not self.chapter.startswith(FULL_PACKAGES):
             files = [file for file in files if LIKELY_KILLERS.match(file.name)]
+        files = [file for file in files if not INDIRECT.match(file.name)]
         return [file for file in files if not PRESENTATION.search(file.name)]
 
     def run(self, items: Iterable[pytest.Item], switches: Switches) -> None:
@@ -125,9 +128,10 @@ class Campaign:
             kills = {"killers": self.killers, "versions": self.versions}
             save_record(self.record, {**kills, "missed": self.missed})
 
-    def _priority(self, item: pytest.Item) -> tuple[bool, bool]:
+    def _priority(self, item: pytest.Item) -> tuple[bool, bool, bool]:
         has_killed = item.nodeid in self.killers.values()
-        return has_killed, bool(LIKELY_KILLERS.match(item.path.name))
+        is_quick = not item.get_closest_marker("extended")
+        return has_killed, is_quick, bool(LIKELY_KILLERS.match(item.path.name))
 
     def _version(self, mutant: str) -> str:
         module = SOURCE / f"{self.module_of[mutant].replace('.', '/')}.py"
@@ -164,7 +168,7 @@ class _Plugin:
 
 
 def _run_tests(campaigns: list[Campaign]) -> None:
-    """Run the first-tier tests, in a process that has not imported any chapter."""
+    """Run the regular tests, in a process that has not imported any chapter."""
     switches = Switches()
     modules = [module for each in campaigns for module in each.module_of.values()]
     sys.meta_path.insert(0, MutatingFinder(modules, switches))
@@ -174,7 +178,7 @@ def _run_tests(campaigns: list[Campaign]) -> None:
     settings.load_profile("mutation")
     files = [file for campaign in campaigns for file in campaign.test_files()]
     files += [ROOT / "tests" / "chapters" / name for name in SHARED_TESTS]
-    arguments = ["-qq", "--no-summary", "-m", "not extended", *map(str, files)]
+    arguments = ["-qq", "--no-summary", "-m", "not long", *map(str, files)]
     sys.exit(pytest.main(arguments, [_Plugin(campaigns, switches)]))
 
 

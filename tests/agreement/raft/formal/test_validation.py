@@ -28,7 +28,6 @@ from lessons.check import counterexample_for
 from lessons.cli import main
 from lessons.real import Missing
 from lessons.real.tla.tlc import JAVA
-from tests.effort import long_only
 from tests.extras import without
 
 Change = Callable[[Step], Step]
@@ -258,7 +257,8 @@ def test_a_model_that_is_not_there_is_refused() -> None:
 
 
 @pytest.mark.parametrize(
-    "name", ["elections", pytest.param("replication", marks=long_only), "snapshots"]
+    "name",
+    ["elections", pytest.param("replication", marks=pytest.mark.long), "snapshots"],
 )
 def test_every_invariant_holds_in_the_larger_models(name: str) -> None:
     assert main(["tla", "model", name]) == 0
