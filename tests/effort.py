@@ -28,8 +28,6 @@ SAMPLE = (
 )
 #: The marks of a case that only the second tier of the long run has.
 FURTHER = (pytest.mark.extended, pytest.mark.long)
-#: How many seeds the second tier runs of a minimal module whose runs are expensive.
-MINIMAL_SEEDS = 1000 if LONG else 100
 
 Case = type(pytest.param())
 
@@ -47,12 +45,12 @@ def sampled(chapters: Iterable[str], sample: Collection[str] = SAMPLE) -> list[A
 def one_in(step: int, rows: Iterable[Any]) -> list[Any]:
     """Keep rows 0, ``step``, ``2 * step`` and so on, and mark the others as long.
 
-    A row is one argument, a tuple of arguments, or a ``pytest.param``.
+    A row is one argument, a plain tuple of arguments, or a ``pytest.param``.
     """
     cases = []
     for number, row in enumerate(rows):
         if not isinstance(row, Case):
-            row = pytest.param(*row) if isinstance(row, tuple) else pytest.param(row)
+            row = pytest.param(*row) if type(row) is tuple else pytest.param(row)
         marks = [*row.marks, *long_unless(number % step == 0)]
         cases.append(pytest.param(*row.values, marks=marks, id=row.id))
     return cases

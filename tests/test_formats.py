@@ -296,6 +296,7 @@ def test_any_input_is_rejected_with_a_message_or_round_trips(
     assert 25 < refused < 225, "too few or too many inputs were rejected"
 
 
+@pytest.mark.extended
 def test_unpacking_a_text_takes_work_linear_in_its_compressed_size() -> None:
     for seed in range(300):
         rng = Random(seed)

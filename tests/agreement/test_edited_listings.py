@@ -7,6 +7,7 @@ import pytest
 
 from lessons.classroom import check_edit
 from tests.edits import edited, report_on, verdict_on
+from tests.effort import one_in
 
 PAXOS = "ConsensusAgreement"
 PBFT = "ByzantineAgreement"
@@ -37,14 +38,16 @@ STALLING = [
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("chapter", "definition", "old", "new", "name"), UNSAFE)
+@pytest.mark.parametrize(
+    ("chapter", "definition", "old", "new", "name"), one_in(8, UNSAFE)
+)
 def test_an_unsafe_edit_is_exposed(chapter, definition, old, new, name):
     report = verdict_on(chapter, definition, old, new)
     assert (report.outcome, report.name) == ("violated", name), report
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("chapter", "definition", "old", "new"), STALLING)
+@pytest.mark.parametrize(("chapter", "definition", "old", "new"), one_in(8, STALLING))
 def test_lost_progress_is_not_called_a_violation(chapter, definition, old, new):
     report = verdict_on(chapter, definition, old, new)
     assert report.outcome == "stalled", report

@@ -55,6 +55,7 @@ from benchmarks.timing import Implementation, Timing, UnequalWork, Work, time_al
 from benchmarks.workflow import replays
 from lessons.real import Missing
 from tests.browser import chromium_path
+from tests.effort import one_in
 from tests.extras import without
 from tools.site import HTML
 
@@ -211,10 +212,13 @@ def test_a_table_right_aligns_numbers() -> None:
 
 @pytest.mark.parametrize(
     "name",
-    [
-        pytest.param(name, marks=pytest.mark.long if name == "boot" else ())
-        for name in CATALOGUE
-    ],
+    one_in(
+        4,
+        [
+            pytest.param(name, marks=pytest.mark.long if name == "boot" else ())
+            for name in CATALOGUE
+        ],
+    ),
 )
 def test_a_benchmark_runs_and_writes_a_valid_result(name: str, tmp_path: Path) -> None:
     if name == "boot" and not ((HTML / "live").is_dir() and chromium_path()):
@@ -301,6 +305,7 @@ def test_invalid_arguments_are_rejected(
     assert words in capsys.readouterr().err
 
 
+@pytest.mark.long
 def test_pysyncobj_intervals_are_tuned_for_every_deployment(
     monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
 ) -> None:

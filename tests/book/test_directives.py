@@ -47,6 +47,7 @@ def build(folder: Path, text: str) -> tuple[str, str]:
     return (folder / "out" / "index.html").read_text(), warnings.getvalue()
 
 
+@pytest.mark.extended
 def test_the_clone_line_and_the_erratum_link_need_an_address(
     monkeypatch: pytest.MonkeyPatch, tmp_path: Path
 ) -> None:

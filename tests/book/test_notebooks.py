@@ -276,6 +276,7 @@ def test_running_a_notebook_twice_leaves_no_difference(tmp_path: Path) -> None:
     )
 
 
+@pytest.mark.extended
 def test_a_notebook_that_fails_is_left_as_it_was(tmp_path: Path) -> None:
     path = tmp_path / "a.ipynb"
     write(path, notebook(code("1 / 0")))

@@ -11,7 +11,7 @@ import pytest
 
 from tests.book.visits import LAPTOP, Visitor, page_files
 from tests.browser import new_page
-from tests.effort import LONG
+from tests.effort import LONG, one_in, sampled
 from tools.notebooks.files import all_notebooks
 
 if TYPE_CHECKING:
@@ -19,9 +19,16 @@ if TYPE_CHECKING:
 
 HEADER = 56  # The height of the theme's header, in pixels.
 MAX_SCREENS = 48
-SAMPLE = 12 if LONG else 4  # How many to check among pages that share a layout.
+PER_LAYOUT = 12 if LONG else 2  # How many to check among pages that share a layout.
 CHAPTER, SOURCE = "notebooks/", "_modules/"
 SERIES = ("book/reference/", "book/problems/", "book/solutions/")
+TYPICAL = (
+    "book/index.html",
+    "book/curriculum.html",
+    "book/labs.html",
+    "book/install.html",
+    "search.html",
+)
 
 # A page with every kind of problem: a script error, external requests, a line wider
 # than a phone, an unnamed button, four low-contrast texts, and a player that does not
@@ -50,11 +57,11 @@ def sample(site: Path, folder: str) -> list[str]:
     """Return an evenly spaced sample of the pages in a folder."""
     names = [name for name in page_files(site) if name.startswith(folder)]
     assert names, f"the site has no pages in {folder}"
-    return names[:: max(1, len(names) // SAMPLE)]
+    return names[:: max(1, len(names) // PER_LAYOUT)]
 
 
 @pytest.mark.parametrize(
-    "chapter", [f"{path.parent.name}/{path.stem}" for path in all_notebooks()]
+    "chapter", sampled([f"{path.parent.name}/{path.stem}" for path in all_notebooks()])
 )
 def test_a_chapter_has_no_problems_and_respects_the_height_limits(
     visitor: Visitor, address: str, chapter: str
@@ -69,13 +76,16 @@ def test_a_chapter_has_no_problems_and_respects_the_height_limits(
     ] == []
 
 
+@pytest.mark.parametrize("is_typical", one_in(2, [True, False]))
 def test_other_pages_and_a_sample_of_source_pages_have_no_problems(
-    visitor: Visitor, site: Path, address: str
+    visitor: Visitor, site: Path, address: str, is_typical: bool
 ) -> None:
-    sampled = (SOURCE,) if LONG else (SOURCE, *SERIES)
-    names = [
-        name for name in page_files(site) if not name.startswith((CHAPTER, *sampled))
-    ] + [name for folder in sampled for name in sample(site, folder)]
+    if is_typical:
+        names = [*TYPICAL, *(sample(site, folder)[0] for folder in (SOURCE, *SERIES))]
+    else:
+        checked = (CHAPTER, SOURCE, *TYPICAL)
+        names = [name for name in page_files(site) if not name.startswith(checked)]
+        names += sample(site, SOURCE)
     assert [
         f"{name}: {fault}"
         for name in names

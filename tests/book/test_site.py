@@ -19,6 +19,7 @@ from tests.book.visits import (
     phone_width,
 )
 from tests.browser import artifacts
+from tests.effort import one_in
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -125,7 +126,7 @@ def test_nothing_covers_a_players_controls_on_a_phone(page: Page, address: str) 
     assert page.locator("#pst-back-to-top").is_hidden()
 
 
-@pytest.mark.parametrize("name", MAIN_PAGES)
+@pytest.mark.parametrize("name", one_in(3, MAIN_PAGES))
 def test_dark_pages_are_dark_and_readable(page: Page, address: str, name: str) -> None:
     page.emulate_media(color_scheme="dark")
     page.goto(f"{address}/{name}.html")

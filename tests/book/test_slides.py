@@ -13,6 +13,7 @@ import pytest
 
 import make
 from tests import teaching_guide
+from tests.effort import SAMPLE, long_unless
 from tools import environment
 from tools.notebooks.files import chapter_notebooks, read
 from tools.notebooks.listings import minimal_of
@@ -28,7 +29,14 @@ if TYPE_CHECKING:
 pytestmark = pytest.mark.extended
 
 CHAPTERS = pytest.mark.parametrize(
-    "path", chapter_notebooks(), ids=lambda path: path.stem
+    "path",
+    [
+        pytest.param(
+            path, marks=long_unless(f"{path.parent.name}/{path.stem}" in SAMPLE)
+        )
+        for path in chapter_notebooks()
+    ],
+    ids=lambda path: path.stem,
 )
 TEXT = """\
 # Title

@@ -11,6 +11,7 @@ from curriculum_data import read_curriculum
 from lessons.chapters import case_studies
 from lessons.lab import InvalidLabRequest, Session, Stage, ask, do, find, option
 from lessons.lab.stage import PHONE
+from tests.effort import sampled
 from tests.lab.playing import play
 from tests.source import ROOT
 from tools.notebooks.files import NOTEBOOKS, read
@@ -55,7 +56,7 @@ def test_a_dragged_copy_leaves_the_original_unchanged() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("name", case_studies())
+@pytest.mark.parametrize("name", sampled(case_studies()))
 def test_a_remembered_result_equals_a_new_run(name: str) -> None:
     board = find(name).make()
     fresh = find(name).make()
@@ -101,6 +102,7 @@ def test_the_caption_says_what_changed(setting: str, value: int, caption: str) -
     assert board.draw(Stage()).caption.startswith(caption)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("name", "calm"), [(NAME, "No fault"), ("cases/click_billing", "No crash")]
 )
@@ -112,6 +114,7 @@ def test_only_a_chosen_fault_has_a_handle(name: str, calm: str) -> None:
     assert label not in str(play(session, ask("choose", calm))["controls"])
 
 
+@pytest.mark.extended
 def test_code_lists_the_functions_of_the_selected_design() -> None:
     session = Session(find("cases/noisy_tenant"))
     play(session, ask("explain", "Cells"))

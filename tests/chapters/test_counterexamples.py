@@ -9,6 +9,7 @@ import pytest
 from lessons.chapters import chapters_declaring, declaration
 from lessons.check import Counterexample, SimulationCheck
 from lessons.viz import Player
+from tests.effort import SAMPLE, long_unless
 from tests.source import ROOT
 
 CHAPTERS = chapters_declaring("checks.counterexamples", "COUNTEREXAMPLES")
@@ -31,7 +32,13 @@ def test_only_the_naive_design_violates_the_invariant(
 
 
 @pytest.mark.extended
-@EACH
+@pytest.mark.parametrize(
+    "found",
+    [
+        pytest.param(each, id=name, marks=long_unless(name.startswith(SAMPLE)))
+        for name, each in COUNTEREXAMPLES.items()
+    ],
+)
 def test_the_failing_run_is_deterministic(found: Counterexample) -> None:
     if isinstance(found.check, SimulationCheck):
         assert found.run(found.naive).diff(found.run(found.naive)) is None

@@ -29,7 +29,7 @@ from lessons.classroom.edit_search import MAX_SETBACKS, Search
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
 from tests.edits import edited, report_on, sources
-from tests.effort import LONG
+from tests.effort import sampled
 from tests.source import ROOT
 from tools.notebooks.files import read, source_of, tags_of
 
@@ -61,7 +61,7 @@ def test_without_an_edit_the_cell_says_what_to_do(chapter: str) -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", CHAPTERS)
+@pytest.mark.parametrize("chapter", sampled(CHAPTERS))
 def test_the_declared_sweeps_run_the_listing(chapter: str) -> None:
     for name, scenario in listing_sweeps(chapter).items():
         called = functions_called(partial(judge, Case(scenario, 0)))
@@ -70,7 +70,7 @@ def test_the_declared_sweeps_run_the_listing(chapter: str) -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", OTHERS if LONG else OTHERS[::4])
+@pytest.mark.parametrize("chapter", sampled(OTHERS))
 def test_an_edit_that_changes_nothing_passes(chapter: str) -> None:
     with edited(chapter, "imports", "import ", "import  "):
         report = run_the_cell(chapter)
@@ -80,7 +80,7 @@ def test_an_edit_that_changes_nothing_passes(chapter: str) -> None:
 
 @pytest.mark.extended
 @pytest.mark.parametrize("letter", "AB")
-@pytest.mark.parametrize("chapter", CORE)
+@pytest.mark.parametrize("chapter", sampled(CORE))
 def test_a_suggested_edit_does_what_the_answer_says(chapter: str, letter: str) -> None:
     prose = " ".join(sources(chapter, "markdown"))
     ((safe, answer),) = re.findall(r"(?s)\*\*([AB]) is safe(.*?)</details>", prose)

@@ -3,6 +3,7 @@
 import pytest
 
 from tests.edits import verdict_on
+from tests.effort import one_in
 
 pytestmark = pytest.mark.extended
 
@@ -65,7 +66,9 @@ EDITS = [
 ]
 
 
-@pytest.mark.parametrize(("chapter", "definition", "old", "new", "expected"), EDITS)
+@pytest.mark.parametrize(
+    ("chapter", "definition", "old", "new", "expected"), one_in(8, EDITS)
+)
 def test_the_verdict_on_an_edit(chapter, definition, old, new, expected):
     report = verdict_on(chapter, definition, old, new)
     assert f"{report.outcome} {report.name}".strip() == expected, report

@@ -1,7 +1,7 @@
 """Every chapter with nodes withstands the standard faults.
 
 Each fault runs with one seed after another until it has taken effect. The first tier
-has the power cuts, and the second has the other faults.
+has the power cuts, and the second has the other faults for the sampled chapters.
 For more seeds, use ``--fault-seeds=300``.
 """
 
@@ -19,6 +19,7 @@ from lessons.check.sweeps import Case, FindingKind, judge
 from lessons.check.sweeps.standard_faults import took_effect
 from lessons.sim import Simulation
 from lessons.sim.disk import SimDisk
+from tests.effort import SAMPLE, long_unless, sampled
 
 SUITES = {
     chapter: declaration(chapter, "checks.faults", "FAULT_SUITE").sweeps()
@@ -44,6 +45,7 @@ MAX_ATTEMPTS = 12  # The seeds within which a fault must take effect.
 
 def cases() -> Iterator[Any]:
     for chapter, scenarios in SUITES.items():
+        second_tier = [pytest.mark.extended, *long_unless(chapter in SAMPLE)]
         for fault in scenarios:
             tests_durability = fault == "power_cut" and chapter in DURABLE
             yield pytest.param(
@@ -51,7 +53,7 @@ def cases() -> Iterator[Any]:
                 fault,
                 DURABILITY_SEEDS.get(chapter, 0) if tests_durability else 0,
                 id=f"{chapter}-{fault}",
-                marks=() if tests_durability else pytest.mark.extended,
+                marks=() if tests_durability else second_tier,
             )
 
 
@@ -72,7 +74,7 @@ def test_a_chapter_withstands_a_standard_fault(
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", DURABLE)
+@pytest.mark.parametrize("chapter", sampled(DURABLE))
 def test_the_power_cut_of_the_first_tier_exposes_a_sync_that_does_nothing(
     chapter: str, monkeypatch: pytest.MonkeyPatch
 ) -> None:
@@ -85,7 +87,7 @@ def test_the_power_cut_of_the_first_tier_exposes_a_sync_that_does_nothing(
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "chapter", [name for name in SUITES if "broken_link" in SUITES[name]]
+    "chapter", sampled([name for name in SUITES if "broken_link" in SUITES[name]])
 )
 def test_the_checks_with_a_broken_link_notice_when_work_stops(chapter: str) -> None:
     suite = declaration(chapter, "checks.faults", "FAULT_SUITE")

@@ -8,6 +8,7 @@ from lessons.chapters import declaration
 from lessons.check import sweep
 from lessons.lab import Stage
 from tests.edits import edited, verdict_on
+from tests.effort import one_in
 
 pytestmark = pytest.mark.extended
 
@@ -67,7 +68,9 @@ MISTAKES = {
 
 @pytest.mark.parametrize(
     ("chapter", "definition", "old", "new", "check"),
-    [(chapter, *edit) for chapter, edits in MISTAKES.items() for edit in edits],
+    one_in(
+        8, [(chapter, *edit) for chapter, edits in MISTAKES.items() for edit in edits]
+    ),
 )
 def test_a_mistake_is_noticed(chapter, definition, old, new, check):
     report = verdict_on(chapter, definition, old, new)

@@ -20,7 +20,7 @@ from lessons.sim import DiskModel, Simulation
 from lessons.sim.disk import SimDisk
 from lessons.sim.observers import SET_UP
 from lessons.trace import Sent, Trace
-from tests.effort import LONG
+from tests.effort import sampled
 
 SAMPLE = (
     "agreement/locks",
@@ -28,7 +28,7 @@ SAMPLE = (
     "replication/cache",
     "replication/crdts",
 )
-each_chapter = pytest.mark.parametrize("chapter", chapters() if LONG else SAMPLE)
+each_chapter = pytest.mark.parametrize("chapter", sampled(chapters(), SAMPLE))
 
 
 def wrapped(kind: type) -> dict[str, Any]:

@@ -9,13 +9,16 @@ from lessons.node.rpc import error_reply
 from lessons.sim import Simulation
 from lessons.sim.event_loop import MESSAGE, SENDER
 from lessons.sim.machine import Machine
+from tests.effort import SAMPLE, long_unless
 
 pytestmark = [
     pytest.mark.extended,
     pytest.mark.parametrize(
         "scenario",
         [
-            pytest.param(scenario, id=f"{chapter}-{name}")
+            pytest.param(
+                scenario, id=f"{chapter}-{name}", marks=long_unless(chapter in SAMPLE)
+            )
             for chapter in chapters()
             for name, scenario in offers(chapter).items()
             if scenario.build is not Simulation  # An input sweep has no servers.

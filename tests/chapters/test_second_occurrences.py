@@ -6,6 +6,7 @@ from lessons.chapters import declaration, full_name
 from lessons.check.sweeps import Case
 from lessons.check.sweeps.verdict import judge
 from tests.edits import edited
+from tests.effort import one_in
 
 pytestmark = pytest.mark.extended
 
@@ -83,7 +84,7 @@ BUGS = {
 
 @pytest.mark.parametrize(
     ("chapter", "name", "definition", "old", "new", "failure"),
-    [(*where, *bug) for where, bugs in BUGS.items() for bug in bugs],
+    one_in(3, [(*where, *bug) for where, bugs in BUGS.items() for bug in bugs]),
 )
 def test_a_random_seed_exposes_the_bug(chapter, name, definition, old, new, failure):
     with edited(chapter, definition, old, new):

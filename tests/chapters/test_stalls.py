@@ -193,6 +193,7 @@ def ignores_payments_when_the_difficulty_changes(accept, miner, *arguments):
         accept(miner, *arguments)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("name", "owner", "method", "stall", "check", "seed"), STALLS)
 def test_a_sweep_rejects_a_stall(name, owner, method, stall, check, seed, monkeypatch):
     scenario = find_one(name)

@@ -1,6 +1,7 @@
 """Every chapter's scenarios keep their invariants, and recover after the last fault.
 
-The first tier runs one seed and the second runs more. ``make sweep`` runs 1,000.
+The first tier runs one seed, the second two more, and the long run 30 in all.
+``make sweep`` runs 1,000.
 """
 
 from __future__ import annotations
@@ -12,10 +13,10 @@ from lessons.chapters import chapters_declaring, declaration
 from lessons.check import Sweep, sweep
 from lessons.check.sweeps import Case
 from lessons.check.sweeps.registry import find_one
-from tests.effort import LONG
+from tests.effort import FURTHER, LONG
 
-SEEDS = {"first": range(1), "further": range(1, 30 if LONG else 8)}
-#: To save time, the second tier runs only three seeds of these variants.
+SEEDS = {"first": range(1), "next": range(1, 3), "further": range(3, 30 if LONG else 8)}
+#: To save time, these variants have only the first two seeds of each range.
 VARIANTS = (
     "any_process",
     "dashboards",
@@ -28,14 +29,22 @@ VARIANTS = (
 )
 #: One seed of these variants takes about a second, so the first tier leaves them out.
 SLOW_VARIANTS = ("any_process",)
-EXTENDED = pytest.mark.extended
+
+
+def marks(label: str, name: str) -> tuple[pytest.MarkDecorator, ...]:
+    if label == "further":
+        return FURTHER
+    is_quick = label == "first" and name not in SLOW_VARIANTS
+    return () if is_quick else (pytest.mark.extended,)
+
+
 CASES = [
     pytest.param(
         name,
         world,
         seeds,
         id=f"{label}-{chapter}-{name}",
-        marks=() if label == "first" and name not in SLOW_VARIANTS else EXTENDED,
+        marks=marks(label, name),
     )
     for label, seeds in SEEDS.items()
     for chapter in chapters_declaring("checks.scenarios", "SWEEPS")
@@ -48,7 +57,7 @@ def test_no_seed_breaks_a_rule_and_all_is_well_in_the_end(
     name: str, world: Sweep, seeds: range
 ) -> None:
     if name in VARIANTS:
-        seeds = seeds[:3]
+        seeds = seeds[:2]
     assert [str(failure) for failure in sweep(world, seeds).failures] == []
 
 

@@ -118,6 +118,7 @@ def test_doing_no_work_is_a_failure_unless_a_fault_explains_it():
     assert replay(AIMED, 0, actions=outage).finding is None
 
 
+@pytest.mark.extended
 def test_some_seeds_drop_messages_and_cut_a_client_off_with_its_server():
     actions = [each for seed in range(80) for each in replay(AIMED, seed).sim.actions]
     assert any(each.name == "drop" for each in actions)

@@ -18,6 +18,7 @@ from tests.check.two_phase import Agreement, Consent, Hasty, Impatient, two_phas
 UNWILLING = partial(two_phase, willing=False)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "build", [two_phase, UNWILLING], ids=["both willing", "one unwilling"]
 )
@@ -32,6 +33,7 @@ def test_two_phase_commit_is_proved_for_two_participants(
     )
 
 
+@pytest.mark.extended
 def test_announcing_a_decision_before_it_is_durable_fails_in_seven_moves() -> None:
     verdict = Explorer(partial(two_phase, Hasty), crashes=1).run()
     assert (verdict.outcome, verdict.invariant) == ("violated", Agreement.__name__)
@@ -66,6 +68,7 @@ def test_a_counterexample_can_be_replayed_and_printed() -> None:
         proved.replay()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "build", [two_phase, UNWILLING], ids=["both willing", "one unwilling"]
 )
@@ -122,6 +125,7 @@ def test_the_search_reports_progress(monkeypatch: pytest.MonkeyPatch) -> None:
     assert verdict.stats.learned < verdict.transitions
 
 
+@pytest.mark.extended
 def test_crash_and_restart_budgets_limit_the_search() -> None:
     hasty = partial(two_phase, Hasty)
     assert Explorer(hasty, crashes=1, restarts=0).run().outcome == "exhausted"
@@ -142,6 +146,7 @@ def test_a_violation_in_the_initial_state_has_an_empty_schedule() -> None:
     )
 
 
+@pytest.mark.extended
 def test_given_invariants_replace_those_of_the_simulation() -> None:
     assert (
         Explorer(partial(two_phase, Hasty), crashes=1, invariants=[Consent])

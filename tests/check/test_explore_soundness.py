@@ -70,6 +70,7 @@ def test_no_reduction_hides_a_state_from_the_invariants(plan: Plan) -> None:
         assert seen(plan, without=without) == everything
 
 
+@pytest.mark.extended
 @given(PLANS, st.randoms(use_true_random=False))
 @FEW
 def test_reductions_do_not_change_the_length_of_the_counterexample(

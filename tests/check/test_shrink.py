@@ -25,6 +25,7 @@ from lessons.foundations.simulation.study.checks.scenarios import (
 )
 from lessons.sim import Action, Nemesis, Simulation
 from tests.check.sweep_worlds import ball, kills, raises
+from tests.effort import one_in
 
 BUGS: dict[str, dict[str, Any]] = {
     "NoDeduplication": {"counter": naive.NoDeduplication, "network": LOSSY},
@@ -74,7 +75,7 @@ def run_of_line(line: str) -> CaseResult:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("bug", BUGS)
+@pytest.mark.parametrize("bug", one_in(3, BUGS))
 @pytest.mark.parametrize("place", [0, 1, 2])
 def test_the_shrunk_case_fails_the_same_way_and_is_no_larger(
     bug: str, place: int
@@ -105,6 +106,7 @@ def test_a_planted_bug_needs_few_faults(bug: str, most: int) -> None:
     assert bug in ("NoDeduplication", "Register") or shrunk(bug).before.faults >= 6
 
 
+@pytest.mark.extended
 def test_a_duplicate_addition_shrinks_to_three_messages() -> None:
     assert delivered(shrunk("NoDeduplication").trace) == [
         ("alice", "counter", 1),
@@ -136,6 +138,7 @@ def without(case: Case) -> Iterator[Case]:
                 )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("bug", ["NoDeduplication", "VolatileDeduplication", "NoSync"])
 def test_the_shrunk_case_is_1_minimal(bug: str) -> None:
     small = shrunk(bug)
@@ -146,6 +149,7 @@ def test_the_shrunk_case_is_1_minimal(bug: str) -> None:
         assert finding is None or finding.name != small.failure.invariant
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("bug", BUGS)
 def test_shrinking_is_idempotent(bug: str) -> None:
     again = shrink(shrunk(bug).failure)
@@ -287,6 +291,7 @@ def test_an_exception_is_shrunk_like_a_broken_invariant() -> None:
     )
 
 
+@pytest.mark.extended
 def test_a_case_that_killed_its_worker_is_not_run_again() -> None:
     first = sweep(kills, [13], until=1.0, engine="processes", workers=1).first
     assert first is not None

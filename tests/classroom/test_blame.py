@@ -20,7 +20,7 @@ from lessons.classroom.sections import every_name, selected_text
 from lessons.lab import edits
 from lessons.sim import Simulation
 from tests.edits import edited
-from tests.effort import LONG
+from tests.effort import sampled
 
 RAFT = "agreement/raft"
 COMPARISON = (RAFT, "RaftServer.is_up_to_date", "theirs >= ours")
@@ -106,6 +106,7 @@ def test_a_new_parameter_of_an_observed_method_is_not_blamed() -> None:
         assert "observe `read`, so keep its parameters" in check_edit("cache").text()
 
 
+@pytest.mark.extended
 def test_a_written_function_is_treated_like_an_edit() -> None:
     def clashes(node: Any, *arguments: object) -> None:
         node.voters = arguments
@@ -125,7 +126,7 @@ def test_a_name_that_only_the_lab_uses_does_not_concern_the_search() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", chapters() if LONG else [RAFT, "agreement/locks"])
+@pytest.mark.parametrize("chapter", sampled(chapters(), [RAFT, "agreement/locks"]))
 def test_every_name_that_a_sweep_adds_to_a_node_is_a_clash(chapter: str) -> None:
     source, _ = versions(chapter)
     sweeps = declaration(chapter, "checks.scenarios", "SWEEPS")

@@ -7,6 +7,8 @@ import subprocess
 import sys
 from pathlib import Path
 
+import pytest
+
 from tests.processes import COMMAND_TIMEOUT
 
 PROGRAM = """
@@ -26,6 +28,7 @@ for cell in ["import numpy; a = 1", "b = a", "b", "misspelt", "import nunpy"]:
 """
 
 
+@pytest.mark.extended
 def test_unsupported_cells_are_skipped_but_mistakes_are_reported(
     tmp_path: Path,
 ) -> None:

@@ -24,6 +24,7 @@ from lessons.classroom.exercise import (
 from lessons.classroom.handout import grade
 from tests.classroom.pasting import pasted_solution
 from tests.classroom.proof import SEEDS, problems, problems_of_rigour
+from tests.effort import FURTHER
 
 ADDER = Path(__file__).parent / "exercises/samples/adding/adder.py"
 MAXIMUM = ADDER.with_name("maximum.py")
@@ -49,7 +50,7 @@ def test_the_sample_exercises_have_no_problems(path: Path) -> None:
 @pytest.mark.parametrize("path", every_exercise(), ids=place)
 @pytest.mark.parametrize(
     "seeds",
-    [SEEDS[:1], pytest.param(SEEDS[1:], marks=pytest.mark.extended)],
+    [SEEDS[:1], pytest.param(SEEDS[1:], marks=FURTHER)],
     ids=["first", "further"],
 )
 def test_the_printed_solution_passes_and_the_stub_and_classic_mistakes_fail(

@@ -120,6 +120,7 @@ def test_an_earlier_harmless_difference_is_passed_over() -> None:
     assert why and "Promise" in why.yours and why.book_event is None
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("until", [9.0, None])
 def test_a_violation_while_a_final_check_continues_the_run_is_replayed(
     until: float | None,

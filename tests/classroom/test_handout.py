@@ -47,6 +47,7 @@ def course(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     return tmp_path
 
 
+@pytest.mark.extended
 def test_the_starter_code_of_every_exercise_runs_and_is_the_stub(
     monkeypatch: pytest.MonkeyPatch,
 ) -> None:
@@ -195,6 +196,7 @@ def test_the_guides_pip_command_selects_the_pinned_nbgrader() -> None:
     assert "\nnbgrader==" in (ROOT / constraints).read_text("utf8")
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(os.name == "nt", reason="nbgrader's exchange needs POSIX")
 def test_nbgrader_releases_collects_and_grades_a_handout(course: Path) -> None:
     if find_spec("nbgrader") is None:
@@ -284,6 +286,7 @@ def disturbed(notebook: str, change: str) -> str:
     return json.dumps(parsed)
 
 
+@pytest.mark.extended
 @pytest.mark.skipif(os.name == "nt", reason="the helper forks")
 def test_disturbed_cells_neither_earn_marks_nor_stop_the_grading(course: Path) -> None:
     if find_spec("nbgrader") is None:

@@ -26,13 +26,13 @@ from lessons.classroom.handout import handout
 from lessons.trace.edits import edited_modules
 from tests.classroom.pasting import pasted_solution
 from tests.edits import edited, sources
+from tests.effort import SHORT_ROUTE, long_unless
 
 PAXOS = "agreement/paxos"
 LISTING = "lessons.minimal.paxos"
 EXERCISE = "paxos/on_accept"
 OWN_EDIT = ("paxos", "Acceptor.save", "self.vote = vote", "self.vote = None")
 WRITTEN = [path for path in files() if "\nFUNCTION = " in path.read_text("utf8")]
-SAMPLE = ("hash_ring", "crdts", "transactions")  # The long run takes them all.
 ANSWER = """
 from lessons.minimal import paxos
 from lessons.minimal.paxos import Reject, Vote as Choice
@@ -177,7 +177,7 @@ def test_the_exercise_comes_just_before_the_lab(path: Path) -> None:
 @pytest.mark.parametrize(
     "path",
     [
-        pytest.param(path, marks=() if path.parent.name in SAMPLE else pytest.mark.long)
+        pytest.param(path, marks=long_unless(place(path).startswith(SHORT_ROUTE)))
         for path in WRITTEN
     ],
     ids=place,

@@ -123,6 +123,7 @@ def caches() -> tuple[Simulation, Any]:
     return cluster.sim, work
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("build", [spanner, sql, session_pool, lock, caches])
 @generated(2)
 @given(rng=RANDOMS)

@@ -26,12 +26,13 @@ from lessons.lab.stage import LAPTOP, PHONE
 from lessons.lab.state import from_text
 from lessons.node import DiskFull
 from lessons.replication.crdts.study.lab.small import LABS as SMALL
-from tests.effort import LONG
+from tests.effort import FURTHER, LONG, one_in
 from tests.lab.playing import play, wait, wander
 
+CAPSTONE = "capstone/user_service"
 SLOW = (
     *case_studies(),  # Each action repeats a whole workload on every design.
-    "capstone/user_service",  # It simulates over 30 servers under load.
+    CAPSTONE,  # It simulates over 30 servers under load.
     "operations/gateway",  # Each action runs up to 210 requests.
 )
 # These challenges compare two correct designs, of which the first promises less.
@@ -48,10 +49,13 @@ NUMBERS = [
     for name in chapters()
     for number, _ in enumerate(find(name).challenges, start=1)
 ]
-CHALLENGES = [case(*pair) for pair in NUMBERS]
-WANDERED = [
-    case(*pair, if_slow=(pytest.mark.extended, pytest.mark.long)) for pair in NUMBERS
+CHALLENGES = [
+    case(name, number, if_slow=FURTHER)
+    if name == CAPSTONE and number > 1
+    else case(name, number)
+    for name, number in NUMBERS
 ]
+WANDERED = [case(*pair, if_slow=FURTHER) for pair in NUMBERS]
 
 
 def assert_equals_its_replay(session: Session) -> None:
@@ -75,12 +79,16 @@ def test_random_play_equals_its_replay(name: str, seed: int) -> None:
     assert_equals_its_replay(session)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("name", "number"), WANDERED)
-def test_a_challenge_survives_random_play(name: str, number: int) -> None:
-    for seed in range(20 if LONG and name not in SLOW else 2):
+@pytest.mark.parametrize(("runs", "steps"), one_in(2, [(1, 8), (2, 25)]))
+def test_a_challenge_survives_random_play(
+    name: str, number: int, runs: int, steps: int
+) -> None:
+    for seed in range(10 * runs if LONG and name not in SLOW else runs):
         session = Session(find(name), PHONE if seed % 2 else LAPTOP)
         session.choose(number)
-        wander(session, Random(f"{number} {seed}"), 25)
+        wander(session, Random(f"{number} {seed}"), steps)
         assert_equals_its_replay(session)
 
 

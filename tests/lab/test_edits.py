@@ -14,11 +14,11 @@ from lessons.classroom import editing
 from lessons.classroom.sections import selected_text
 from lessons.lab import Command, ask, chapters, do, option
 from lessons.lab.api import LabApi
-from tests.effort import LONG
+from tests.effort import sampled
 
 RING = "partitioning/hash_ring"
 BOOK = do("design", edit=False)
-ALL_LABS = chapters() if LONG else [RING]
+ALL_LABS = sampled(chapters(), [RING])
 
 
 class Front:
@@ -134,6 +134,7 @@ def test_an_edit_that_exits_is_shown_like_any_other_error() -> None:
     assert front.send(BOOK)["error"] is None
 
 
+@pytest.mark.extended
 def test_the_latest_output_is_shown_once() -> None:
     front = Front("agreement/paxos", *solving(1))
     condition = "request.ballot < self.promised"

@@ -42,6 +42,7 @@ print(json.dumps([*displays, displays[-1] | handle_request({})]))
 """
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("name", "section", "old", "new", "command"),
     [

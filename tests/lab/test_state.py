@@ -59,6 +59,7 @@ def test_a_state_round_trips_through_a_file(state: LabState) -> None:
     assert from_text(json.dumps(state.to_json())) == state
 
 
+@pytest.mark.extended
 @given(STATES)
 @PROPERTY_SETTINGS
 def test_a_state_round_trips_through_a_link_unless_it_is_too_long(

@@ -4,15 +4,14 @@ import pytest
 
 from lessons.lab import Button, Lab, Session, do, find
 from lessons.lab.registry import chapters
-from tests.effort import LONG
+from tests.effort import SHORT_ROUTE, sampled
 from tests.lab.playing import play
 
-MAIN = ["agreement/raft", "replication/crdts"]
 TIMED = [name for name in chapters() if isinstance(find(name), Lab)]
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("name", TIMED if LONG else MAIN)
+@pytest.mark.parametrize("name", sampled(TIMED, SHORT_ROUTE))
 def test_steps_complete_every_demonstration(name: str) -> None:
     session = Session(find(name))
     for number in range(1, len(session.lab.challenges) + 1):
@@ -34,6 +33,7 @@ def test_every_step_changes_the_sentence() -> None:
             assert session.run.line.current.text != before
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", TIMED)
 def test_a_request_is_acknowledged_before_any_time_passes(name: str) -> None:
     lab = find(name)

@@ -10,7 +10,7 @@ import pytest
 
 from lessons.lab import InvalidLabRequest, Session, chapters, do, find
 from lessons.node import DiskFull
-from tests.effort import LONG
+from tests.effort import SHORT_ROUTE, sampled
 from tests.lab.playing import wander
 from tests.lab.scripted_session import MAIN_LABS
 
@@ -56,8 +56,9 @@ def test_undoing_actions_in_the_past_brings_back_the_future(name: str) -> None:
     assert session.display()["alt"] == end["alt"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seed", range(2))
-@pytest.mark.parametrize("name", chapters() if LONG else MAIN_LABS)
+@pytest.mark.parametrize("name", sampled(chapters(), SHORT_ROUTE))
 def test_a_frame_of_the_past_is_what_a_rewind_shows(name: str, seed: int) -> None:
     random = Random(f"{name} {seed}")
     session = Session(find(name))

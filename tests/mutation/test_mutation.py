@@ -42,6 +42,7 @@ def test_a_result_is_reused_until_the_version_changes(tmp_path: Path) -> None:
     assert results([Mutant("m", "2", lambda: "new", 5)], record) == {"m": "new"}
 
 
+@pytest.mark.extended
 def test_an_endless_loop_is_stopped(tmp_path: Path) -> None:
     endless = Mutant("m", "", lambda: str(any(iter(bool, True))), 1)
     assert results([endless], tmp_path / "record.json") == {"m": TIME_LIMIT}

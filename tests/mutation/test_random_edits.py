@@ -15,10 +15,10 @@ pytestmark = [
     pytest.mark.skipif(not hasattr(os, "fork"), reason="needs fork"),
 ]
 CACHE = "replication/cache"
-SAMPLE = (CACHE, "partitioning/hash_ring", "agreement/paxos", "cases/lost_orders")
 
 
-@pytest.mark.parametrize("page", (*chapters(), *case_studies()) if LONG else SAMPLE)
+@pytest.mark.long
+@pytest.mark.parametrize("page", [*chapters(), *case_studies()])
 def test_every_error_is_explained(page: str) -> None:
     assert edits.report([page], "edits", seed=0, count=3 if LONG else 2) == 0
 

@@ -41,6 +41,7 @@ from lessons.net.processes import (
     wait_until_ready,
 )
 from lessons.node import Client, Node
+from tests.effort import sampled
 from tests.net.local_cluster import until
 from tests.serving import wait_until
 
@@ -114,7 +115,9 @@ def test_a_chapter_declares_its_servers_client_and_messages(name: str) -> None:
 # The capstone is slow to start, so its test_serve.py runs the example client.
 @pytest.mark.parametrize(
     "name",
-    [name for name in chapters_with_cluster() if name != "capstone/user_service"],
+    sampled(
+        [name for name in chapters_with_cluster() if name != "capstone/user_service"]
+    ),
 )
 def test_the_clients_operations_succeed_and_every_node_survives(
     tmp_path: Path, name: str

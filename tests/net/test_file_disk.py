@@ -55,6 +55,7 @@ def test_random_operations_give_the_same_results_as_on_a_memory_disk(
     disk.close()
 
 
+@pytest.mark.extended
 def test_an_open_folder_is_locked(tmp_path: Path) -> None:
     disk = FolderDisk("n1", tmp_path)
     with pytest.raises(StorageLocked):
@@ -62,6 +63,7 @@ def test_an_open_folder_is_locked(tmp_path: Path) -> None:
     disk.close()
 
 
+@pytest.mark.extended
 def test_a_dropped_disk_releases_its_folder_and_its_files(tmp_path: Path) -> None:
     open_files = []
     for count in range(3):

@@ -188,6 +188,7 @@ def test_writes_after_the_repair_of_a_torn_tail_are_kept(tmp_path: Path) -> None
     assert reopened(tmp_path)[0] == {"a": 1, "c": 3}
 
 
+@pytest.mark.extended
 def test_an_open_folder_is_locked(tmp_path: Path) -> None:
     first = disk(tmp_path)
     with pytest.raises(StorageLocked, match="in use by another process"):

@@ -10,6 +10,7 @@ from lessons.check.sweeps.verdict import judge
 from lessons.check.sweeps.wire import message_types, sample_messages
 from lessons.net import find
 from lessons.node.message import handler_name
+from tests.effort import sampled
 
 CHAPTERS = chapters_declaring("cluster", "CLUSTER")
 
@@ -43,7 +44,7 @@ def test_every_handler_has_a_registered_message(chapter: str) -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("chapter", CHAPTERS)
+@pytest.mark.parametrize("chapter", sampled(CHAPTERS))
 def test_every_message_sent_in_a_sweep_is_registered(chapter: str) -> None:
     implementations = {
         kind

@@ -36,6 +36,7 @@ class Even:
             raise ValueError(f"number is {self.number}: it must be even")
 
 
+@pytest.mark.extended
 @PROPERTY_SETTINGS
 @given(st.lists(st.builds(Pair, NUMBERS, NUMBERS), max_size=5))
 def test_columns_round_trip_with_their_types(

@@ -794,6 +794,7 @@ def test_finished_tasks_are_released() -> None:
     assert not host.tasks
 
 
+@pytest.mark.extended
 def test_finished_calls_are_forgotten_and_late_replies_are_still_harmless() -> None:
     class Slow(Node):
         async def on_ping(self, sender: str, ping: Ping) -> None:

@@ -10,7 +10,7 @@ if TYPE_CHECKING:
     from tests.page.inside import Inside
 
 
-@pytest.fixture(scope="module")
+@pytest.fixture(scope="session")
 def inside(tmp_path_factory: pytest.TempPathFactory) -> Inside:
     """The site's Pyodide, started by Node for each run."""
     # Imported here because Pyodide, which has no Node, also loads this file.

@@ -83,6 +83,7 @@ def test_printed_output_is_ordered_and_merged_by_stream(cells: Cells) -> None:
     ]
 
 
+@pytest.mark.extended
 def test_excessive_printed_output_is_truncated_with_a_notice(cells: Cells) -> None:
     (output,) = run(cells, f"for each in range({MAX_PRINTED}): print('line')")
     assert output["text"].endswith(f"... cut after {MAX_PRINTED:,} characters\n")
@@ -290,6 +291,7 @@ def test_a_cell_may_wait_for_the_loop(cells: Cells) -> None:
     assert asyncio.run(cells.run(source, 1)) == [result("4")]
 
 
+@pytest.mark.extended
 def test_an_open_figure_is_shown_when_the_cell_ends(cells: Cells) -> None:
     pytest.importorskip("matplotlib")
     (output,) = run(

@@ -5,10 +5,12 @@ from __future__ import annotations
 import inspect
 
 import drawing_examples
+import pytest
 
 from tests.page.inside import AT_HOME, Inside
 
 
+@pytest.mark.long
 def test_a_scene_and_a_figure_are_drawn_identically(inside: Inside) -> None:
     source = inspect.getsource(drawing_examples)
     done = inside.run(

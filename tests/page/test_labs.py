@@ -2,10 +2,13 @@
 
 from __future__ import annotations
 
+import pytest
+
 from tests.lab.scripted_session import session_digest
 from tests.page.inside import AT_HOME, Inside
 
 
+@pytest.mark.long
 def test_lab_replies_in_pyodide_match_cpython(inside: Inside) -> None:
     done = inside.run(
         f"{AT_HOME}\nfrom tests.lab.scripted_session import session_digest\n"

@@ -6,46 +6,39 @@ import os
 
 import pytest
 
-from lessons.chapters import case_studies, chapters
-from tests.effort import LONG
+from lessons.chapters import case_studies, chapters, full_name
+from tests.effort import SHORT_ROUTE
 from tests.page.chapters import compared
 from tests.page.inside import AT_HOME, Inside
 
-ONLY = os.environ.get("LESSONS_ONLY")
+ONLY = [name for name in os.environ.get("LESSONS_ONLY", "").split() if full_name(name)]
 # From "Break it" on, a chapter runs the same code under many seeds, which takes most of
-# its time. That part runs in Pyodide only when the chapter is tested on its own: make
-# test ONLY=...
+# its time. That part runs in Pyodide only when the chapter is tested on its own.
 UNTIL = None if ONLY else "## Break it"
-# The golden transcripts cover every chapter. The regular run also executes one notebook
-# from each part, and the long run executes them all.
-ONE_PER_PART = (
-    "foundations/clocks",
-    "partitioning/hash_ring",
-    "replication/quorums",
-    "agreement/raft",
-    "storage/sql_engine",
-    "dataflow/message_queue",
-    "operations/scheduler",
-    "capstone/user_service",
-    "cases/last_ticket",
+OTHERS = [name for name in (*chapters(), *case_studies()) if name not in SHORT_ROUTE]
+NOTEBOOKS = [
+    pytest.param(SHORT_ROUTE, id="short route"),
+    pytest.param(OTHERS, id="others", marks=pytest.mark.long),
+]
+# The golden transcripts cover every chapter.
+TRANSCRIPTS = (
+    "tests/sim/test_determinism.py",
+    "tests/chapters/test_golden_runs.py",
+    "tests/page/test_cells.py",
 )
-NOTEBOOKS = (*chapters(), *case_studies()) if LONG else ONE_PER_PART
-TESTS = (
+CORE = (
     "tests/node",
     "tests/trace",
-    "tests/sim/test_determinism.py",
     "tests/sim/test_clocks.py",
     "tests/sim/test_disk.py",
     "tests/sim/test_lifecycle.py",
     "tests/sim/test_network.py",
     "tests/sim/test_nemesis.py",
     "tests/sim/test_replay.py",
-    "tests/chapters/test_golden_runs.py",
     "tests/replication/crdts/test_causal_broadcast.py",
     "tests/replication/crdts/test_gossip.py",
     "tests/partitioning/hash_ring/test_hashing.py",
     "tests/partitioning/hash_ring/test_scenarios.py",
-    "tests/page/test_cells.py",
 )
 # Pyodide has no subprocesses, and its event loop is already running.
 UNSUPPORTED = (
@@ -64,14 +57,21 @@ UNSUPPORTED = (
 SWEEPS = ("under_random_faults", "under_every_kind_of_fault", "tombstones_are_purged")
 
 
-def test_the_core_and_its_transcripts_are_the_same_in_a_page(inside: Inside) -> None:
+@pytest.mark.parametrize(
+    "files",
+    [TRANSCRIPTS, pytest.param(CORE, marks=pytest.mark.long)],
+    ids=["transcripts", "core"],
+)
+def test_the_core_and_its_transcripts_are_the_same_in_a_page(
+    inside: Inside, files: tuple[str, ...]
+) -> None:
     left_out = [f"--deselect={name}" for name in UNSUPPORTED]
-    done = inside.pytest([*TESTS, *left_out, "-k", f"not ({' or '.join(SWEEPS)})"])
+    done = inside.pytest([*files, *left_out, "-k", f"not ({' or '.join(SWEEPS)})"])
     assert done.returncode == 0, f"{done.stdout[-3000:]}{done.stderr[-1000:]}"
 
 
 @pytest.mark.parametrize(
-    "names", [tuple(ONLY.split()) if ONLY else NOTEBOOKS], ids=[ONLY or "book"]
+    "names", [pytest.param(ONLY, id=" ".join(ONLY))] if ONLY else NOTEBOOKS
 )
 def test_chapters_give_the_stored_outputs_in_a_page(
     inside: Inside, names: tuple[str, ...]
@@ -89,6 +89,7 @@ len(found) > 0
     assert done.returncode == 0, f"{done.stdout[-3000:]}{done.stderr[-1000:]}"
 
 
+@pytest.mark.long
 def test_the_tutorial_runs_in_a_page_until_it_needs_processes(inside: Inside) -> None:
     code = """
 from pathlib import Path

@@ -161,6 +161,7 @@ def test_a_random_run_ends_at_its_violation(folder: Path) -> None:
     assert failure.trace[-1].message.granted
 
 
+@pytest.mark.extended
 def test_the_rules_are_tested_whatever_the_seeds(folder: Path, capsys: Capture) -> None:
     write(folder, {" or response.term != self.term": ""})
     assert check("--stage", "3", "--seed", "5000", "--seeds", "1") == 1

@@ -23,7 +23,7 @@ from lessons.projects.runner import (
     shrunk,
     stage_failure,
 )
-from tests.effort import LONG
+from tests.effort import FURTHER, LONG, one_in
 from tests.projects.mistakes.mistake import (
     Mistake,
     changed_reference,
@@ -49,15 +49,13 @@ def mistakes() -> Iterator[Any]:
 
 
 def planted() -> Iterator[Any]:
-    """Yield all planted bugs. The regular run has the first for each rule."""
+    """Yield all planted bugs. The regular run samples the first for each rule."""
     for name in NAMES:
         lists = re.findall(RULES, source(name, "README.md"), re.DOTALL)
         untested = set(re.findall(r"^- \*\*(\w+)", "\n".join(lists), re.MULTILINE))
         assert untested
         for bug in declared(name).PLANTED:
-            mark = (
-                pytest.mark.extended if bug.caught_by in untested else pytest.mark.long
-            )
+            mark = pytest.mark.extended if bug.caught_by in untested else FURTHER
             untested.discard(bug.caught_by)
             yield pytest.param(name, bug, id=f"{name}: {bug.name}", marks=mark)
         assert not untested, "each rule needs a planted bug that breaks it"
@@ -98,7 +96,7 @@ def test_the_skeleton_fails(name: str, number: int, tmp_path: Path) -> None:
 @pytest.mark.extended
 @pytest.mark.parametrize(("name", "number"), STAGES)
 @pytest.mark.parametrize(
-    "text", [changed_reference, changed_second], ids=["reference", "second"]
+    "text", one_in(2, [changed_reference, changed_second]), ids=["reference", "second"]
 )
 def test_both_solutions_pass(name: str, number: int, text: Any, tmp_path: Path) -> None:
     stage = find(name).stages[number - 1]
@@ -112,7 +110,7 @@ def test_both_solutions_pass(name: str, number: int, text: Any, tmp_path: Path) 
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("name", "changes"), list(variations()))
+@pytest.mark.parametrize(("name", "changes"), one_in(6, variations()))
 def test_a_different_correct_design_passes(
     name: str, changes: dict[str, str], tmp_path: Path
 ) -> None:
@@ -127,7 +125,7 @@ def test_a_different_correct_design_passes(
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("name", "mistake"), list(mistakes()))
+@pytest.mark.parametrize(("name", "mistake"), one_in(4, mistakes()))
 def test_a_classic_mistake_is_caught(
     name: str, mistake: Mistake, tmp_path: Path
 ) -> None:
@@ -153,7 +151,7 @@ def test_a_shortened_run_need_not_terminate(tmp_path: Path) -> None:
     assert small.case is not None and len(small.case.actions or ()) == 1
 
 
-@pytest.mark.parametrize(("name", "bug"), list(planted()))
+@pytest.mark.parametrize(("name", "bug"), one_in(5, planted()))
 def test_a_planted_bug_is_named_and_drawn_by_its_stage(
     name: str, bug: Mistake, tmp_path: Path
 ) -> None:
@@ -173,11 +171,14 @@ def test_a_planted_bug_is_named_and_drawn_by_its_stage(
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("name", "bug"),
-    [
-        pytest.param(name, bug, id=f"{name}: {bug.name}")
-        for name in NAMES
-        for bug in getattr(declared(name), "SUBTLE", ())
-    ],
+    one_in(
+        5,
+        [
+            pytest.param(name, bug, id=f"{name}: {bug.name}")
+            for name in NAMES
+            for bug in getattr(declared(name), "SUBTLE", ())
+        ],
+    ),
 )
 def test_a_subtle_bug_is_caught(name: str, bug: Mistake, tmp_path: Path) -> None:
     project = find(name)
@@ -197,6 +198,7 @@ def test_the_models_require_only_rules_of_the_specification(name: str) -> None:
                 assert statement(find(name).models[0], rule)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("timeouts", "holds"), [("(0.585, 0.6)", True), ("(0.2, 0.4)", False)]
 )

@@ -9,7 +9,7 @@ import pytest
 from lessons.projects.folder import Folder
 from lessons.projects.project import NAMES, ProjectError, find
 from lessons.projects.runner import broken_rule, first_failure, stage_failure
-from tests.effort import LONG
+from tests.effort import LONG, one_in
 from tests.projects.mistakes.mistake import load
 from tests.projects.unfinished import without_stages
 
@@ -18,7 +18,7 @@ pytestmark = pytest.mark.extended
 STOPS = [(name, last) for name in NAMES for last in range(1, len(find(name).stages))]
 
 
-@pytest.mark.parametrize(("name", "last"), STOPS)
+@pytest.mark.parametrize(("name", "last"), one_in(4, STOPS))
 def test_a_solution_that_stops_at_a_stage_fails_every_later_one(
     name: str, last: int, tmp_path: Path
 ) -> None:

@@ -14,7 +14,7 @@ from lessons.node import Node
 from lessons.partitioning.sharding import ShardServer
 from lessons.storage.distributed_sql import SqlShard, liveness
 from lessons.storage.distributed_sql.study.cluster import RejoiningShard
-from tests.effort import LONG
+from tests.effort import LONG, long_unless, one_in, sampled
 from tests.recovery.drill import REPAIRS, STUCK, Drill
 from tests.recovery.probes import PROBES
 from tests.serving import serving
@@ -31,11 +31,12 @@ SLOW = (
 )
 
 
-@pytest.mark.parametrize("seed", [1, 2, 3] if LONG else [1])
+@pytest.mark.extended
+@pytest.mark.parametrize("seed", one_in(3, [1, 2, 3]))
 @pytest.mark.parametrize(
     "chapter",
     [
-        pytest.param(name, marks=[pytest.mark.extended] if name.endswith(SLOW) else [])
+        pytest.param(name, marks=long_unless(not name.endswith(SLOW)))
         for name in CHAPTERS
     ],
 )
@@ -46,8 +47,8 @@ def test_a_cluster_recovers_from_every_crash(chapter: str, seed: int) -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("seed", [1, 2, 3] if LONG else [1])
-@pytest.mark.parametrize("chapter", CHAPTERS)
+@pytest.mark.parametrize("seed", one_in(3, [1, 2, 3]))
+@pytest.mark.parametrize("chapter", sampled(CHAPTERS))
 @pytest.mark.parametrize("fault", REPAIRS)
 def test_a_cluster_survives_faults_during_operations(
     fault: str, chapter: str, seed: int
@@ -65,6 +66,7 @@ def longest_sql_outage(fault: str) -> float:
     return max(drill.strike(fault, "n1") for drill in drills)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("fault", REPAIRS)
 def test_a_silent_sql_server_is_abandoned_after_ten_seconds(fault: str) -> None:
     # The first ping leaves after 1 s. Afterwards, two clients each spend up to 2 s on
@@ -153,6 +155,7 @@ def test_a_stall_with_a_majority_is_noticed(monkeypatch: pytest.MonkeyPatch) -> 
         Drill("distributed_sql").lose_majority("s1", "s2")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("owner", "timeout"), [(RejoiningShard, "lock_grace"), (liveness, "PING_INTERVAL")]
 )

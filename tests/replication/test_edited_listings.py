@@ -5,6 +5,7 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, report_on, verdict_on
+from tests.effort import one_in
 
 #: For each listing: the old text, the new text, and the property that then fails.
 UNSAFE = {
@@ -56,7 +57,7 @@ STALLING = {
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("listing", UNSAFE)
+@pytest.mark.parametrize("listing", one_in(8, UNSAFE))
 def test_an_unsafe_edit_is_exposed(listing):
     old, new, name = UNSAFE[listing]
     report = verdict_on(*listing.split(), old, new)
@@ -64,7 +65,7 @@ def test_an_unsafe_edit_is_exposed(listing):
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("listing", STALLING)
+@pytest.mark.parametrize("listing", one_in(8, STALLING))
 def test_lost_progress_is_not_called_a_violation(listing):
     old, new, name = STALLING[listing]
     report = verdict_on(*listing.split(), old, new)
@@ -86,6 +87,7 @@ def test_the_crdt_sweep_uses_the_edited_period():
         assert started(sim, "alice").period == 5
 
 
+@pytest.mark.extended
 def test_a_write_back_in_the_background_is_exposed():
     edit = ("await self.store(newest)", "self.spawn(self.store(newest))")
     assert report_on("quorums", "RegisterClient.read", *edit).name == "Linearizable"

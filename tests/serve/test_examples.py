@@ -20,6 +20,7 @@ from lessons.net.control import kind_of
 from lessons.node import RpcError
 from lessons.simulated import SimulatedCluster, simulate
 from lessons.trace import Returned
+from tests.effort import FURTHER
 from tests.serving import serving
 
 CHAPTERS = [name.partition("/")[2] for name in chapters_with_cluster()]
@@ -27,7 +28,6 @@ ALWAYS_SERVED = ("raft",)
 START_TIME = 10.0  # Virtual seconds.
 MAX_TIME = 120.0
 FAILOVER_TIME = 12.0
-SLOW_MARKS = [pytest.mark.extended, pytest.mark.long]
 
 
 def check_output(code: str, output: str) -> None:
@@ -86,7 +86,7 @@ def test_an_example_prints_what_it_says_each_time(
 @pytest.mark.parametrize(
     "chapter",
     [
-        pytest.param(name, marks=[] if name in ("gateway", "crdts") else SLOW_MARKS)
+        pytest.param(name, marks=[] if name in ("gateway", "crdts") else FURTHER)
         for name in CHAPTERS
     ],
 )
@@ -135,6 +135,7 @@ def test_a_chapter_without_a_cluster_has_no_example() -> None:
     assert not list(client_example("hash_ring"))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "chapter", [name for name in CHAPTERS if find(name).steady_client]
 )

@@ -48,6 +48,7 @@ def test_the_same_seed_and_actions_give_the_same_run(plan: Plan) -> None:
     assert same(plan.run(), plan.run())
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", [Gossip, Counter])
 def test_different_seeds_give_different_runs(kind: type[Node]) -> None:
     runs = {Plan(seed, kind).run().transcript() for seed in range(20)}
@@ -68,6 +69,7 @@ def test_distinct_integers_and_strings_are_distinct_seeds(
     assert first_draw(one) == first_draw(one) != first_draw(other)
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @given(plans())
 @PROPERTY_SETTINGS

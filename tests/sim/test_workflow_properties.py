@@ -168,6 +168,7 @@ def test_random_workflows_give_the_same_run_when_single_stepped(plan: Plan) -> N
     assert other.trace.lines()[: len(whole)] == whole.lines()
 
 
+@pytest.mark.extended
 @given(TANGLES)
 @PROPERTY_SETTINGS
 def test_watched_and_unwatched_nodes_behave_the_same(plan: Plan) -> None:
@@ -177,6 +178,7 @@ def test_watched_and_unwatched_nodes_behave_the_same(plan: Plan) -> None:
     assert event_summary(hidden) == event_summary(shown) and not hidden.only(Changed)
 
 
+@pytest.mark.extended
 @given(TANGLES)
 @PROPERTY_SETTINGS
 def test_a_workflow_exits_once_unless_its_process_crashes(plan: Plan) -> None:

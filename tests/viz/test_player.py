@@ -252,6 +252,7 @@ CELL = (
 )
 
 
+@pytest.mark.extended
 def test_in_a_running_kernel_a_cell_gets_all_three_forms() -> None:
     nbformat = pytest.importorskip("nbformat")
     nbclient = pytest.importorskip("nbclient")

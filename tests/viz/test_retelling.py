@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+import pytest
+
 from lessons.node import Node
 from lessons.sim import DiskModel, Simulation, State
 from lessons.trace import Delivered
@@ -9,6 +11,7 @@ from lessons.viz import play
 from tests.edits import report_on
 
 
+@pytest.mark.extended
 def test_a_violation_without_a_fault_is_reached_step_by_step() -> None:
     vote = ("RaftServer.on_request_vote", "self.voted_for in (None, candidate)", "True")
     player = report_on("raft", *vote).failing_run

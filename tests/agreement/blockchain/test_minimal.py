@@ -73,6 +73,7 @@ def test_reorganization_returns_transactions_to_the_mempool() -> None:
     assert node.mempool == [pay("bob")]
 
 
+@pytest.mark.extended
 def test_miners_converge_after_faults() -> None:
     assert not sweep(MINIMAL_SWEEP, range(15)).failures
 

@@ -192,6 +192,7 @@ def test_twins_break_majorities() -> None:
     assert count_failures(naive.MajorityQuorum, n=3) == (8, 16)
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("design", "failures"),

@@ -104,6 +104,7 @@ def test_bad_value_crashes_one_agent_and_is_rolled_back() -> None:
     assert {(proxy.serving, proxy.running) for proxy in proxies(sim, 6)} == {(True, 3)}
 
 
+@pytest.mark.extended
 def test_good_value_reaches_all_agents_in_waves() -> None:
     async def alice(client: ConfigClient) -> Any:
         await begun(client)

@@ -70,10 +70,12 @@ def test_session_survives_a_restart_of_the_leader() -> None:
     assert sim.state["alice"].leads
 
 
+@pytest.mark.extended
 def test_invariants_hold_under_random_faults() -> None:
     assert not sweep(scenarios.MINIMAL_SWEEP, range(15)).failures
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("design", [IgnoresZxid, QueuesNotifications])
 def test_random_faults_expose_naive_sessions(design: type[Session]) -> None:
     naive = replace(scenarios.MINIMAL_SWEEP, parameters={"design": design})

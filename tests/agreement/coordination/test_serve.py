@@ -18,6 +18,7 @@ from kazoo.protocol.serialization import Connect, Create, GetData, SetData, Tran
 from kazoo.security import OPEN_ACL_UNSAFE, READ_ACL_UNSAFE
 
 from lessons.agreement.coordination.serve.wire import INT, Code, Op, prefixed
+from tests.effort import one_in
 from tests.serving import DEADLINE, Served, exposed, serving, wait_until
 
 
@@ -148,7 +149,7 @@ def test_a_client_reads_what_another_has_just_written(served: Served, zk: Any) -
             assert other.exists(zk.create("/fresh", sequence=True))
 
 
-@pytest.mark.parametrize("server", ["leader", "n1", "n2", "n3"])
+@pytest.mark.parametrize("server", one_in(4, ["leader", "n1", "n2", "n3"]))
 def test_recipes_work_through_a_failover(served: Served, server: str) -> None:
     with client(served) as alice, client(served) as bob:
         alice.ensure_path(f"/{server}/config")
@@ -227,6 +228,7 @@ def test_a_silent_client_loses_its_session(served: Served, zk: Any) -> None:
         assert late.id == 0
 
 
+@pytest.mark.long
 def test_a_client_learns_that_the_majority_is_lost(served: Served) -> None:
     states: Queue[str] = Queue()
     zk = KazooClient(f"127.0.0.1:{served.port}", timeout=4)

@@ -17,6 +17,7 @@ from lessons.agreement.isolation.study.schedules import run
 from lessons.lab import Stage
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("pair", PROGRAMS)
 def test_exactly_the_schedules_with_no_serial_order_cause_a_loss(pair: str) -> None:
     for rows in combinations(range(ROWS), STEPS):

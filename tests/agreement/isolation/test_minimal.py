@@ -23,7 +23,7 @@ from lessons.minimal.isolation import Decision, LockingShard, Shard
 from lessons.sim import Link, Simulation, Uniform
 from lessons.trace import Trace
 from tests.edits import sources
-from tests.effort import MINIMAL_SEEDS
+from tests.effort import FURTHER
 from tests.lab.playing import play
 
 OPENING = "alice scan 1 2; bob scan 1 2; alice write 1 0; alice commit; "
@@ -42,7 +42,7 @@ TASKS = {
     "bob commit; alice scan 3 4; bob scan 3 4; alice write 3 1; bob write 4 1; "
     "alice commit; bob commit": 4,
 }
-SEEDS = [range(40), pytest.param(range(40, MINIMAL_SEEDS), marks=pytest.mark.extended)]
+SEEDS = [range(40), pytest.param(range(40, 1000), marks=FURTHER)]
 
 
 def random_customers(seed: int, design: type = SpannerClient) -> Trace:
@@ -151,6 +151,7 @@ def test_a_transaction_reads_its_own_writes(design):
     assert read.step.rows == {2: 100, 3: 7}
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @pytest.mark.parametrize("program", PROGRAMS)
 @pytest.mark.parametrize("level", LEVELS)

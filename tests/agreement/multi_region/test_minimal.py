@@ -18,6 +18,7 @@ from lessons.minimal.multi_region import (
     RequestLease,
 )
 from lessons.sim import Simulation, script
+from tests.effort import FURTHER
 from tests.safeguards import Scripted
 
 
@@ -95,8 +96,9 @@ def test_fencing_protects_writes_from_a_primary_with_a_slow_clock() -> None:
     assert sim.state["alice"].acknowledged == ()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
-    "seeds", [range(12), pytest.param(range(12, 100), marks=pytest.mark.extended)]
+    "seeds", [range(12), pytest.param(range(12, 100), marks=FURTHER)]
 )
 def test_the_invariants_hold_under_random_faults(seeds: range) -> None:
     checks = minimal_scenarios.SESSION_CHECKS

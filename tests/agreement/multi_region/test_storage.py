@@ -9,6 +9,7 @@ from lessons.agreement.multi_region.messages import RegionWrite
 from lessons.agreement.multi_region.study.checks.invariants import confirmed, lost
 from lessons.node import MemoryDisk, RequestId
 from tests.agreement.multi_region.test_failover import node, primary, ran
+from tests.effort import one_in
 
 
 def test_compaction_keeps_exactly_the_entries_that_are_needed():
@@ -54,7 +55,7 @@ def test_primary_with_a_full_disk_hands_over():
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("retention", [10, 10_000])
+@pytest.mark.parametrize("retention", one_in(2, [10, 10_000]))
 @pytest.mark.parametrize("failover", [False, True])
 def test_log_larger_than_a_message_is_shipped_in_pages(retention, failover):
     sim = ran("1.9 crash west", 2.0, retention=retention, users=())
@@ -72,6 +73,7 @@ def test_log_larger_than_a_message_is_shipped_in_pages(retention, failover):
         assert int(node(sim, "west").log.find(f"key{number % 90}").value[-9:]) == number
 
 
+@pytest.mark.extended
 @pytest.mark.long
 def test_100_000_keys_are_replicated_and_survive_a_failover():
     sim = ran("", 2.0, users=())

@@ -113,6 +113,7 @@ def test_the_state_count_exposes_an_acceptor_whose_vote_is_no_promise() -> None:
     assert max(len(chosen_values(state)) for state in graph) == 1
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_no_schedule_of_two_ballots_chooses_two_values() -> None:
     result = Explorer(scenarios.two_ballots, timers=0).run()

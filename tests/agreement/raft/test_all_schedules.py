@@ -12,6 +12,7 @@ from lessons.check import Explorer
 from lessons.sim import Constant, DiskModel, Link, Simulation
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_no_schedule_elects_two_leaders() -> None:
     found = MODEL_CHECKS[0].check.explore(Raft, depth=None)

@@ -39,6 +39,7 @@ def test_any_two_majorities_have_a_server_in_common(size: int) -> None:
     assert all(one & other for one in quorums for other in quorums)
 
 
+@pytest.mark.extended
 @given(groups, groups, st.sets(st.sampled_from(NAMES)))
 @EXHAUSTIVE
 def test_a_joint_decision_needs_both_majorities(

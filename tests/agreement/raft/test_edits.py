@@ -5,6 +5,7 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, report_on, verdict_on
+from tests.effort import one_in
 
 STUDY = "lessons.agreement.raft.study"
 NEXT_LINE = "\n" + 16 * " "
@@ -14,31 +15,40 @@ SLOW_TIMERS = ("raft", "RaftServer", "(0.15, 0.3)", "(50, 100)")
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("old", "new", "invariant"),
-    [
-        (
-            f"self.log[index:] = [entry]{NEXT_LINE}",
-            f"size = len(self.log); self.log[index:] = [entry]{NEXT_LINE}"
-            "if len(self.log) != size: ",
-            "MatchIndexIsAccurate",
-        ),
-        (" and vote.term == self.term", "", "LeaderCompleteness"),
-        (" or response.term != self.term", "", "MatchIndexIsAccurate"),
-        ("self.log[index].term != entry.term", "True", "MatchIndexIsAccurate"),
-        ("self.waiting.clear()", "pass", "AcknowledgedWritesSurvive"),
-        ("applied.append(command)", "applied.append(self.name)", "StateMachineSafety"),
-    ],
+    one_in(
+        8,
+        [
+            (
+                f"self.log[index:] = [entry]{NEXT_LINE}",
+                f"size = len(self.log); self.log[index:] = [entry]{NEXT_LINE}"
+                "if len(self.log) != size: ",
+                "MatchIndexIsAccurate",
+            ),
+            (" and vote.term == self.term", "", "LeaderCompleteness"),
+            (" or response.term != self.term", "", "MatchIndexIsAccurate"),
+            ("self.log[index].term != entry.term", "True", "MatchIndexIsAccurate"),
+            ("self.waiting.clear()", "pass", "AcknowledgedWritesSurvive"),
+            (
+                "applied.append(command)",
+                "applied.append(self.name)",
+                "StateMachineSafety",
+            ),
+        ],
+    ),
 )
 def test_an_unsafe_edit_is_exposed(old: str, new: str, invariant: str) -> None:
     report = verdict_on("raft", "RaftServer", old, new)
     assert (report.outcome, report.name) == ("violated", invariant), report
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_needing_every_server_is_lost_progress() -> None:
     report = report_on("raft", "RaftServer.majority", " // 2 + 1", "")
     assert (report.outcome, report.name) == ("stalled", "MajorityMakesProgress")
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_very_long_election_timeouts_are_only_lost_progress() -> None:
     report = report_on(*SLOW_TIMERS)

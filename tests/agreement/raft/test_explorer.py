@@ -8,11 +8,12 @@ from lessons.agreement.raft import Raft
 from lessons.agreement.raft.study.checks.counterexamples import PACKAGE_COUNTEREXAMPLES
 from lessons.agreement.raft.study.checks.schedules import MODEL_CHECKS
 from lessons.check import Counterexample
+from tests.effort import one_in
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
-    "hunt", MODEL_CHECKS, ids=[hunt.naive.__name__ for hunt in MODEL_CHECKS]
+    "hunt", one_in(3, MODEL_CHECKS), ids=[hunt.naive.__name__ for hunt in MODEL_CHECKS]
 )
 def test_a_shortest_schedule_breaks_each_naive_design_but_not_raft(
     hunt: Counterexample,

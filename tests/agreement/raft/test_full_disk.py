@@ -161,6 +161,7 @@ def served(
     ]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("full", NAMES)
 def test_as_long_as_a_majority_has_disk_space_its_clients_are_served(full: str) -> None:
     assert len(served({full: 0}, at=1)) == len(COMMANDS)

@@ -168,6 +168,7 @@ def test_a_spare_becomes_a_voter_only_after_it_has_been_a_learner() -> None:
     assert sim.state["n6"].voters == tuple(names)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("design", DESIGNS)
 def test_every_design_can_be_chosen_and_played_with(design: str) -> None:
     session = Session(LAB)

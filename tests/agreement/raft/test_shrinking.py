@@ -15,6 +15,7 @@ from lessons.agreement.raft.study.checks.scenarios import CLIENTS, COMMANDS, SWE
 from lessons.check import ShrinkResult, Sweep, replay, shrink, sweep
 from lessons.check.shrinking.parameters import from_plain
 from lessons.check.sweeps import Case, judge
+from tests.effort import one_in
 
 
 def trial_of(kind: type[Raft]) -> Sweep:
@@ -48,7 +49,7 @@ def small(name: str) -> ShrinkResult:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("name", BUGS)
+@pytest.mark.parametrize("name", one_in(2, BUGS))
 def test_a_failing_run_shrinks_to_a_few_faults(name: str) -> None:
     bug, found = BUGS[name], small(name)
     after = found.after
@@ -84,6 +85,7 @@ def test_a_minimal_run_is_unchanged_by_shrinking() -> None:
     assert again.failure.case == small("VolatileVote").failure.case
 
 
+@pytest.mark.extended
 def test_raft_passes_the_shrunk_run() -> None:
     for name, bug in BUGS.items():
         case = small(name).failure.case

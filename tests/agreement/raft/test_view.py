@@ -119,6 +119,7 @@ def test_a_committed_entry_that_a_leader_lacks_turns_red() -> None:
     )
 
 
+@pytest.mark.extended
 def test_a_correct_run_shows_snapshots_and_markers_but_no_failure() -> None:
     picture = last_picture(run(2, watched(), options=RaftConfig(compact_after=4)))
     assert "snapshot" in picture

@@ -23,6 +23,7 @@ def price(level: str, **options: Any) -> float:
     ).messages
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("size", [3, 5, 7])
 def test_read_index_costs_one_round_trip_per_follower(
     size: int,
@@ -52,6 +53,7 @@ def test_concurrent_and_bounded_reads_share_read_indexes() -> None:
     assert price("bounded, 50 ms, follower") < 0.5
 
 
+@pytest.mark.extended
 def test_a_read_through_the_log_waits_for_a_disk_and_a_read_index_does_not() -> None:
     log, index, stale = (
         cost(**{"request_kind": "read", **LEVELS[level]}).seconds

@@ -219,6 +219,7 @@ def test_revision_larger_than_the_history_is_compacted_immediately() -> None:
 WIDEST = "\U0001f4a1"  # a character that JSON writes with twelve
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("letter", ["x", "\n", "é", WIDEST])
 def test_large_range_is_paged(
     letter: str,

@@ -73,6 +73,7 @@ def test_write_with_unknown_outcome_can_take_effect() -> None:
     assert sim.state["n1"].contents == (("list", "eggs milk "),)
 
 
+@pytest.mark.extended
 def test_invariants_hold_under_random_faults() -> None:
     assert not sweep(scenarios.MINIMAL_SWEEP, range(15)).failures
 

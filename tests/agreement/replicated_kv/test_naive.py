@@ -58,6 +58,7 @@ def test_two_operations_suffice_for_a_violation(broken: Counterexample) -> None:
     assert "not linearizable" in judgement.text()
 
 
+@pytest.mark.extended
 def test_slow_response_alone_causes_a_duplicate() -> None:
     bounds: dict[str, Any] = {
         "after": 0.26,

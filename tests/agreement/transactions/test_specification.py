@@ -114,6 +114,7 @@ def interrupted_pre_commit(seed):
     return sim, [bank for bank in BANKS if bank not in victims]
 
 
+@pytest.mark.extended
 def test_three_phase_commit_neither_blocks_nor_splits_when_nodes_crash():
     outcomes = set()
     for seed in range(2000 if LONG else 80):

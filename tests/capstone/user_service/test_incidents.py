@@ -16,11 +16,14 @@ from lessons.capstone.user_service.study.lab.view import ROLL_BACK, SCALE_UP, di
 from lessons.capstone.user_service.study.production import goodput, incident
 from lessons.lab import Session, do, option
 from lessons.node import Client
-from tests.effort import LONG
+from tests.effort import long_unless, one_in
 from tests.lab.playing import play
 
 pytestmark = pytest.mark.extended
-VICTIMS = list(Assembly().servers()) if LONG else ["gateway1", "sql1", "cache"]
+VICTIMS = [
+    pytest.param(name, marks=long_unless(name in ("gateway1", "sql1", "cache")))
+    for name in Assembly().servers()
+]
 
 
 def paged(number: int) -> Session:
@@ -38,12 +41,15 @@ def test_visitors_are_served_without_any_one_server(victim):
 
 @pytest.mark.parametrize(
     ("number", "clue", "cause", "mistake", "advice"),
-    [
-        (1, "UndefinedColumn", "release", do("restart", node="log3"), "not helped"),
-        (2, "COMMIT", "disk", ROLL_BACK, "coincidence"),
-        (2, "COMMIT", "disk", do("restart", node="db3"), "same disk|paused"),
-        (3, "crawler", "traffic", SCALE_UP, "worse"),
-    ],
+    one_in(
+        4,
+        [
+            (1, "UndefinedColumn", "release", do("restart", node="log3"), "not helped"),
+            (2, "COMMIT", "disk", ROLL_BACK, "coincidence"),
+            (2, "COMMIT", "disk", do("restart", node="db3"), "same disk|paused"),
+            (3, "crawler", "traffic", SCALE_UP, "worse"),
+        ],
+    ),
 )
 def test_an_incident_has_a_clue_and_outlasts_the_obvious_remedy(
     number, clue, cause, mistake, advice
@@ -60,7 +66,8 @@ def test_an_incident_has_a_clue_and_outlasts_the_obvious_remedy(
 
 
 @pytest.mark.parametrize(
-    ("number", "answer"), [(1, "Servers down: log3."), (2, "Every server is running.")]
+    ("number", "answer"),
+    one_in(2, [(1, "Servers down: log3."), (2, "Every server is running.")]),
 )
 def test_blaming_a_crash_lists_the_servers_that_are_down(number, answer):
     assert answer in str(play(paged(number), diagnose("crash")))
@@ -78,6 +85,7 @@ def test_the_advice_and_the_charts_follow_the_readers_remedy():
     assert re.search(r"Your action at \d+ s: deploy v1", display["alt"])
 
 
+@pytest.mark.long
 def test_scaling_up_increases_the_failures_by_half_or_more():
     sim = incident(Assembly, "4 crawler crawl; 11 you scale")
     sim.run(13.1)
@@ -86,13 +94,16 @@ def test_scaling_up_increases_the_failures_by_half_or_more():
     assert 60 - sum(goodput(sim)[-6:]) >= 1.5 * failed_before > 0
 
 
+@pytest.mark.long
 def test_the_right_remedy_with_the_wrong_cause_does_not_close_an_incident():
     session = paged(1)
     assert not play(session, diagnose("crash"), ROLL_BACK, 8)["solved"]
     assert play(session, diagnose("release"), 0.25)["solved"]
 
 
-@pytest.mark.parametrize("leftover", experiments.LEFTOVERS, ids=lambda each: each.what)
+@pytest.mark.parametrize(
+    "leftover", one_in(2, experiments.LEFTOVERS), ids=lambda each: each.what
+)
 def test_default_timeouts_prolong_a_crash(leftover):
     assert experiments.time_to_success(Assembly, leftover) < 3
     assert experiments.time_to_success(leftover.default, leftover) > 9

@@ -5,10 +5,11 @@ import pytest
 from lessons.capstone.user_service.assembly import Assembly
 from lessons.capstone.user_service.study.checks.scenarios import REDUNDANT
 from tests.capstone.user_service.harness import Driver
+from tests.effort import one_in
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("victim", [*REDUNDANT, "u1", "cache", "control"])
+@pytest.mark.parametrize("victim", one_in(5, [*REDUNDANT, "u1", "cache", "control"]))
 def test_losing_one_process_loses_no_acknowledged_write(victim: str) -> None:
     driver = Driver(replicated=True)
     assert driver.create("a", "alice").status == 200
@@ -37,6 +38,7 @@ def test_standby_replaces_a_relay_that_cannot_reach_the_log(relay: str) -> None:
     assert driver.sim.node("mail").emails_sent == 1
 
 
+@pytest.mark.extended
 def test_follow_up_is_delayed_and_skips_deleted_users() -> None:
     driver = Driver(replicated=True)
     driver.create("a", "alice")

@@ -11,7 +11,7 @@ import httpx
 import pytest
 
 from lessons.real.launcher import start_time
-from tests.effort import LONG
+from tests.effort import one_in
 from tests.serving import (
     DEADLINE,
     Served,
@@ -97,6 +97,7 @@ def test_hostile_requests_do_not_affect_other_clients(
     )
 
 
+@pytest.mark.long
 def test_the_status_page_is_live_accessible_and_self_contained(
     served: Served, http: httpx.Client, page: Page
 ) -> None:
@@ -133,7 +134,7 @@ def test_the_status_page_is_live_accessible_and_self_contained(
     assert page.foreign == page.errors == []
 
 
-@pytest.mark.parametrize("name", VICTIMS if LONG else VICTIMS[:2])
+@pytest.mark.parametrize("name", one_in(len(VICTIMS), VICTIMS))
 def test_writes_continue_without_the_servers_that_the_page_kills(
     served: Served, http: httpx.Client, name: str
 ) -> None:

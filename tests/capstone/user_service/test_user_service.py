@@ -263,6 +263,7 @@ def test_malformed_records_do_not_block_consumers() -> None:
     ] and mail.emails_sent == 1
 
 
+@pytest.mark.extended
 def test_largest_users_pass_through_every_component() -> None:
     alice = Driver("2 admin deploy")
     text = "\0" + "\U0001f600" * 1_999
@@ -310,6 +311,7 @@ def test_missing_acknowledged_user_counts_as_a_stale_read() -> None:
     assert "not found" in str(FreshReads(sim))
 
 
+@pytest.mark.extended
 def test_valid_settings_are_applied_and_invalid_ones_ignored() -> None:
     story = (
         "2 alice create; 2 admin ttl 2; 2.5 admin ttl never; 2.7 admin ttl 0; "
@@ -327,6 +329,7 @@ def test_valid_settings_are_applied_and_invalid_ones_ignored() -> None:
     assert list(filter(None, told)) == ["miss", "hit", "miss"]
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_a_consumer_that_is_down_or_behind_pages_somebody() -> None:
     sim = production(seed=3)
@@ -346,6 +349,7 @@ def test_a_consumer_that_is_down_or_behind_pages_somebody() -> None:
         assert ("ConsumerBehind" in sim.state["pager"].firing) == is_firing, time
 
 
+@pytest.mark.extended
 def test_stuck_outbox_fires_an_alert_that_later_resolves() -> None:
     heard: list[AlertNotification] = []
     sim = operated("2 cut relay log; 2.1 alice create; 8 heal", heard.append)

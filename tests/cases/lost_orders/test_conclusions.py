@@ -12,6 +12,7 @@ from lessons.cases.lost_orders.study.model import DELETE, Day, survive
 from tests.cases.seeds import SEEDS
 
 
+@pytest.mark.extended
 @SEEDS
 def test_each_design_loses_what_the_page_says(seed: int) -> None:
     rng = Random(seed)

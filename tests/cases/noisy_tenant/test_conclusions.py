@@ -4,6 +4,8 @@ from random import Random
 from statistics import mean
 from typing import Any
 
+import pytest
+
 from lessons.cases.noisy_tenant.designs import ShuffleSharding
 from lessons.cases.noisy_tenant.study import outage
 from lessons.cases.noisy_tenant.study.model import DESIGNS, Traffic, serve
@@ -19,6 +21,7 @@ def hurt(seed: int, **changes: Any) -> list[int]:
     return [len(serve(name, nearby(seed, **changes), seed).hurt) for name in DESIGNS]
 
 
+@pytest.mark.extended
 @SEEDS
 def test_a_quota_stops_a_flood_but_not_poison(seed: int) -> None:
     for trouble, despite_quota in (("Flood: 1,500/s", 0), ("Poison requests", 39)):
@@ -27,6 +30,7 @@ def test_a_quota_stops_a_flood_but_not_poison(seed: int) -> None:
         assert shuffled <= 4
 
 
+@pytest.mark.extended
 @SEEDS
 def test_shuffle_sharding_needs_retries_and_spare_capacity(seed: int) -> None:
     for traffic in (nearby(seed, client="No retries"), nearby(seed, load=0.82)):

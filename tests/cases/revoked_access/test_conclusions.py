@@ -3,6 +3,8 @@
 from dataclasses import replace
 from random import Random
 
+import pytest
+
 from lessons.cases.revoked_access.designs import SignedToken, is_valid, sign
 from lessons.cases.revoked_access.study import model, outage
 from lessons.cases.revoked_access.study.model import FAULTS, Story, remote, total, watch
@@ -54,6 +56,7 @@ def test_a_signed_token_cannot_be_altered_lent_or_kept() -> None:
     assert not is_valid(token, "Bob", 10)
 
 
+@pytest.mark.extended
 @SEEDS
 def test_the_cache_refills_only_with_a_remedy(seed: int) -> None:
     flushed = Random(seed).uniform(0.2, 0.3)

@@ -26,6 +26,7 @@ def nearby(design: str, seed: int, **changes: Any) -> Outcome:
     return meet(design, Surge(**settings | changes), seed)
 
 
+@pytest.mark.extended
 @SEEDS
 def test_the_order_of_the_designs_and_their_costs(seed: int) -> None:
     queue, retry, shed, scale, spare = (nearby(name, seed) for name in DESIGNS)
@@ -37,6 +38,7 @@ def test_the_order_of_the_designs_and_their_costs(seed: int) -> None:
     assert nearby("Queue and retry", seed, retries=RETRIES[1]).has_recovered
 
 
+@pytest.mark.extended
 @SEEDS
 def test_each_way_to_add_capacity_has_a_weakness(seed: int) -> None:
     shed = nearby("Shed load", seed, ends=3)
@@ -48,6 +50,7 @@ def test_each_way_to_add_capacity_has_a_weakness(seed: int) -> None:
         assert nearby(design, seed, database="Database limit: 8/s").failed_share > 0.35
 
 
+@pytest.mark.extended
 @SEEDS
 def test_the_recommendations(seed: int) -> None:
     tuned = nearby("On arrivals, tuned", seed)
@@ -62,6 +65,7 @@ def test_scaling_on_cpu_deepens_an_outage_of_the_network(rate: float) -> None:
     assert shrinking[-1] == steady[-1] == 100
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_the_cost_of_a_day_is_close_to_that_of_running_all_of_it() -> None:
     whole = meet("Autoscale", Surge(minutes=24 * 60)).cost

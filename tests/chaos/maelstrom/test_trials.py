@@ -23,6 +23,7 @@ from lessons.chaos.maelstrom.histories import operation, transaction
 from lessons.check.isolation import AppendStep, ReadStep, WriteStep
 from lessons.cli import main
 from lessons.net.maelstrom import Envelope
+from tests.effort import one_in
 
 BUGGY_NODE = str(Path(__file__).with_name("buggy_node.py"))
 WITH_FAULTS = WorkloadPlan(
@@ -42,7 +43,7 @@ def run_workload(name: str, plan: WorkloadPlan, bug: str = "") -> WorkloadOutcom
     )
 
 
-@pytest.mark.parametrize("name", sorted(WORKLOADS))
+@pytest.mark.parametrize("name", one_in(4, sorted(WORKLOADS)))
 def test_the_books_nodes_pass_each_workload(name: str) -> None:
     fates = () if name in ("echo", "unique-ids") else ("delivered", "lost", "cut off")
     # Kafka's brokers must first wait for their store.
@@ -64,20 +65,23 @@ def test_the_books_nodes_pass_each_workload(name: str) -> None:
 
 @pytest.mark.parametrize(
     ("name", "bug", "failure"),
-    [
-        ("echo", "lies", "but returned 'something else'"),
-        ("unique-ids", "repeats", "was generated"),
-        ("unique-ids", "alone", "requests did not succeed, such as generate at n"),
-        ("g-set", "forgets", "acknowledged values, such as"),
-        ("g-set", "invents", "has -1, which no client added"),
-        ("g-set", "alone", "answers a read with "),
-        ("broadcast", "alone", "answers a read with None: messages must be a list"),
-        ("pn-counter", "alone", "possible values range from"),
-        ("lin-kv", "alone", "linearizable"),
-        ("kafka", "alone", "acknowledged values, such as"),
-        ("txn-rw-register", "alone", "T"),
-        ("txn-list-append", "alone", "T"),
-    ],
+    one_in(
+        2,
+        [
+            ("echo", "lies", "but returned 'something else'"),
+            ("unique-ids", "repeats", "was generated"),
+            ("unique-ids", "alone", "requests did not succeed, such as generate at n"),
+            ("g-set", "forgets", "acknowledged values, such as"),
+            ("g-set", "invents", "has -1, which no client added"),
+            ("g-set", "alone", "answers a read with "),
+            ("broadcast", "alone", "answers a read with None: messages must be a list"),
+            ("pn-counter", "alone", "possible values range from"),
+            ("lin-kv", "alone", "linearizable"),
+            ("kafka", "alone", "acknowledged values, such as"),
+            ("txn-rw-register", "alone", "T"),
+            ("txn-list-append", "alone", "T"),
+        ],
+    ),
 )
 def test_each_bug_is_detected(
     name: str, bug: str, failure: str, monkeypatch: pytest.MonkeyPatch

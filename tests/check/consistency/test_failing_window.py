@@ -218,6 +218,7 @@ def test_a_window_fails_by_itself_from_every_state(history: list[Operation]) -> 
     )
 
 
+@pytest.mark.extended
 @SOME
 @given(mutations(MODELS["CASRegister"], most=6))
 def test_a_window_ends_at_the_first_failure(history: list[Operation]) -> None:

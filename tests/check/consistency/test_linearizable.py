@@ -286,6 +286,7 @@ def test_example_histories_get_the_expected_verdict(case: str) -> None:
     assert brute_force(history, model) is right, "the case itself is wrong"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", MODELS)
 @settings(max_examples=examples(60), deadline=None)
 @given(st.data())

@@ -14,6 +14,7 @@ from tests.check.consistency.worlds import op
 SEEDS = range(750)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", REFERENCES)
 def test_linearizability_matches_the_reference(name: str) -> None:
     reference = REFERENCES[name]

@@ -134,6 +134,7 @@ def test_linearizable_implies_sequential_implies_causal(
     assert (not strong or middle) and (not middle or weak)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("name", ["CASRegister", "KeyValue", "Queue"])
 @settings(max_examples=40, deadline=None)
 @given(st.data())

@@ -19,6 +19,7 @@ from tests.check.isolation.reference_graph import (
     names,
     timed,
 )
+from tests.effort import one_in
 
 SEEDS = range(600)
 WORSE_OR_AS_BAD = {
@@ -35,6 +36,7 @@ ORDERS: dict[Order, tuple[str, str]] = {
 }
 
 
+@pytest.mark.extended
 def test_each_kind_of_cycle_is_reported_or_one_at_least_as_severe() -> None:
     counts: Counter[str] = Counter()
     for seed in SEEDS:
@@ -55,6 +57,7 @@ def test_each_kind_of_cycle_is_reported_or_one_at_least_as_severe() -> None:
     assert set(counts) == set(WORSE_OR_AS_BAD)
 
 
+@pytest.mark.extended
 def test_anomaly_names_match_the_reference() -> None:
     counts: Counter[str] = Counter()
     for seed in SEEDS:
@@ -68,7 +71,7 @@ def test_anomaly_names_match_the_reference() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("order", ORDERS)
+@pytest.mark.parametrize("order", one_in(3, ORDERS))
 def test_verdicts_for_each_order_match_brute_force(order: Order) -> None:
     counts: Counter[tuple[str, bool]] = Counter()
     for seed in SEEDS[:400]:

@@ -53,6 +53,7 @@ def test_a_database_shows_no_anomaly_that_its_level_forbids(
         assert kinds <= ALLOWED[database], f"seed {seed}"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("lists", [True, False], ids=["lists", "registers"])
 @pytest.mark.parametrize("database", ["serial", "two-phase locking"])
 def test_serial_execution_and_two_phase_locking_are_strict_serializable(
@@ -65,6 +66,7 @@ def test_serial_execution_and_two_phase_locking_are_strict_serializable(
         ), f"seed {seed}"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("lists", [True, False], ids=["lists", "registers"])
 def test_fresh_snapshots_give_strong_snapshot_isolation(lists: bool) -> None:
     for seed in SEEDS:

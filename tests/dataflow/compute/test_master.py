@@ -108,6 +108,7 @@ def test_slots_limit_tasks_that_need_no_resources() -> None:
     assert len(begun(sim)) == SLOTS and not finished(sim).state["alice"].left
 
 
+@pytest.mark.extended
 def test_largest_assignments_fit_in_a_message() -> None:
     ref = DataRef("task", "a", hosts=("w1",), version="1.1")
     one, two = (len(as_json(task("a", inputs=(ref,) * count))) for count in (1, 2))

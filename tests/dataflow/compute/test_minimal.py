@@ -66,6 +66,7 @@ def test_the_result_of_a_zombie_attempt_is_ignored() -> None:
     assert sim.state["master"].accepted.count("r0") == 1
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("design", "fails"), [(Master, False), (AcceptsDuplicates, True)]
 )

@@ -127,6 +127,7 @@ def follows(
     return True
 
 
+@pytest.mark.extended
 @given(
     st.lists(
         st.tuples(LETTERS, st.sampled_from(["next", "then", "any"])),

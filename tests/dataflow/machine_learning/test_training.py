@@ -285,6 +285,7 @@ def test_invalid_arguments_are_rejected(call: Any, words: str) -> None:
         call()
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_scikit_learn_finds_the_same_loss_and_predictions() -> None:
     found = beside_scikit_learn()

@@ -5,25 +5,39 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, verdict_on
+from tests.effort import one_in
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("definition", "old", "new", "outcome"),
-    [
-        ("Broker", ">= needed", ">= 0", "violated"),
-        ("Broker", "self.awaited |= followers - {self.name}", "pass", "violated"),
-        ("Controller", " and request.version == self.state.version", "", "violated"),
-        ("Broker", "while self.state.epoch == epoch", "while True", "violated"),
-        ("Broker.on_fetch", ": self.high_watermark]", ":]", "violated"),
-        ("Broker.follow", "self.state.epoch != epoch", "False", "violated"),
-        ("Controller", "self.disk.sync()", "pass", "violated"),
-        ("Producer", "self.disk.sync()", "pass", "violated"),
-        ("Consumer.handle", "await self", "self.commit(); await self", "violated"),
-        ("Broker.truncate", "min(own_end, reply.end)", "reply.end", "stalled"),
-        ("Broker.on_produce", "offset < self.high_watermark", "False", "stalled"),
-        ("Controller", "self.every(HEARTBEAT, self.check_leader)", "pass", "stalled"),
-    ],
+    one_in(
+        8,
+        [
+            ("Broker", ">= needed", ">= 0", "violated"),
+            ("Broker", "self.awaited |= followers - {self.name}", "pass", "violated"),
+            (
+                "Controller",
+                " and request.version == self.state.version",
+                "",
+                "violated",
+            ),
+            ("Broker", "while self.state.epoch == epoch", "while True", "violated"),
+            ("Broker.on_fetch", ": self.high_watermark]", ":]", "violated"),
+            ("Broker.follow", "self.state.epoch != epoch", "False", "violated"),
+            ("Controller", "self.disk.sync()", "pass", "violated"),
+            ("Producer", "self.disk.sync()", "pass", "violated"),
+            ("Consumer.handle", "await self", "self.commit(); await self", "violated"),
+            ("Broker.truncate", "min(own_end, reply.end)", "reply.end", "stalled"),
+            ("Broker.on_produce", "offset < self.high_watermark", "False", "stalled"),
+            (
+                "Controller",
+                "self.every(HEARTBEAT, self.check_leader)",
+                "pass",
+                "stalled",
+            ),
+        ],
+    ),
 )
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str

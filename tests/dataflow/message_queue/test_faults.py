@@ -91,6 +91,7 @@ def test_deleted_key_stays_deleted_after_failover():
     assert values == [None, None]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("full_broker", ["b1", "b2"], ids=["leader", "follower"])
 def test_writes_continue_when_one_of_three_brokers_has_a_full_disk(full_broker):
     brokers = ("b1", "b2", "b3")

@@ -379,6 +379,7 @@ def test_damaged_requests_cause_no_internal_error(served: Served, admin: Any) ->
     assert "Traceback" not in served.output
 
 
+@pytest.mark.long
 def test_nothing_is_lost_or_duplicated_when_each_server_is_killed(
     served: Served, admin: Any
 ) -> None:
@@ -425,6 +426,7 @@ def test_nothing_is_lost_or_duplicated_when_each_server_is_killed(
     assert in_log_order == sorted(range(next(numbers)), key=lambda value: value % 3)
 
 
+@pytest.mark.long
 def test_no_batch_follows_one_with_an_unknown_outcome(
     served: Served, admin: Any
 ) -> None:
@@ -441,6 +443,7 @@ def test_no_batch_follows_one_with_an_unknown_outcome(
     assert size == len(body), "the second request was answered too"
 
 
+@pytest.mark.long
 def test_the_last_broker_refuses_unsafe_writes(served: Served, admin: Any) -> None:
     served.require("kcat")
     wait_until(lambda: len(admin.list_topics().brokers) == 3, "all brokers")

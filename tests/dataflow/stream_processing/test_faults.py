@@ -27,6 +27,7 @@ def output_numbers(platform):
     return [record["n"] for record in platform.alice.results("out")]
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_backlog_in_one_partition_loses_no_records():
     total = 10_100  # One window each, which exceeds the limit of 10,000 per key.

@@ -252,6 +252,7 @@ def test_partition_with_waiting_records_is_not_idle() -> None:
     assert platform.counts() == [1, 1]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("idle", "lateness", "drops"), [(0.0, 0, False), (0.5, 0, True), (0.5, 2000, False)]
 )

@@ -48,6 +48,7 @@ def test_results_survive_random_crashes_and_pauses():
     ).failures
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("design", [naive.NeverBlocks, naive.PublishesAtOnce])
 def test_the_sweep_detects_naive_designs(design):
     assert sweep(

@@ -60,6 +60,7 @@ class Remember(StreamOperator):
         self.seen.put(key, "", key.ljust(100_000), time)
 
 
+@pytest.mark.extended
 def test_state_larger_than_a_message_survives_a_savepoint_and_restart(monkeypatch):
     monkeypatch.setattr(StreamTask, "cached_keys", 5)
     platform = LocalPlatform({"remember": Remember}, STREAMS)

@@ -24,9 +24,9 @@ from lessons.foundations.clocks.study.minimal_checks import MINIMAL_INPUTS
 from lessons.foundations.clocks.study.view import CHAT_VIEW
 from lessons.minimal import clocks as minimal
 from lessons.viz import play
-from tests.effort import MINIMAL_SEEDS
+from tests.effort import FURTHER
 
-SEEDS = [range(20), pytest.param(range(20, MINIMAL_SEEDS), marks=pytest.mark.extended)]
+SEEDS = [range(20), pytest.param(range(20, 1000), marks=FURTHER)]
 
 
 CLOCKS = {**lab.CLOCKS, "NTP": naive.SynchronisedClockOrder}

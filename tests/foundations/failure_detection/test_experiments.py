@@ -29,6 +29,7 @@ def false_alarms(
     return findings.failed_probes / (members * periods)
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_detection_time_matches_theory() -> None:
     assert expected_periods(10_000) == pytest.approx(1.58, abs=0.01)

@@ -1,5 +1,7 @@
 """The lab's explanations of a run."""
 
+import pytest
+
 from lessons.foundations.failure_detection.study.lab import LAB
 from lessons.foundations.failure_detection.study.lab.board import DetectorBoard
 from lessons.lab import Session, Stage, ask
@@ -12,6 +14,7 @@ def test_a_crash_during_a_pause_is_detected_early_because_of_the_pause() -> None
     assert "already suspected" in board.draw(Stage()).caption
 
 
+@pytest.mark.extended
 def test_neither_slider_alone_solves_the_last_challenge() -> None:
     for request, values in (("timeout", range(1, 11)), ("intermediaries", range(3))):
         session = Session(LAB)

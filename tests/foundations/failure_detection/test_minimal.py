@@ -77,6 +77,7 @@ def test_restarting_a_running_member_is_not_a_step_backwards() -> None:
     assert sim.run(until=7.0).violation is None
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("scenario", [RANDOM_FAULTS, BROKEN_LINK])
 def test_the_invariants_hold_in_random_runs(scenario: Sweep) -> None:
     assert not sweep(scenario, range(20)).failures

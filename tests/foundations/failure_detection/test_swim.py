@@ -210,6 +210,7 @@ def test_anti_entropy_does_not_renew_tombstones() -> None:
     assert sim.violation is None
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_no_false_positive_in_an_hour_of_message_loss() -> None:
     failures: list[str] = []

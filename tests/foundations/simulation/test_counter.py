@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from hypothesis import given, settings
 from hypothesis import strategies as st
 
@@ -27,6 +28,7 @@ def acknowledged(trace: Trace) -> int:
     return sum(operation.outcome == "ok" for operation in trace.history())
 
 
+@pytest.mark.extended
 def test_lost_update_is_rare_and_reproducible() -> None:
     failing = [
         seed
@@ -46,6 +48,7 @@ def test_lost_update_is_rare_and_reproducible() -> None:
     assert len(set(again)) == 1
 
 
+@pytest.mark.extended
 @settings(max_examples=60, deadline=None, derandomize=True)
 @given(
     seed=st.integers(0, 10**9),

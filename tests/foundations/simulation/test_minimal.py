@@ -17,6 +17,7 @@ from lessons.minimal.simulation import (
     scenario,
 )
 from lessons.node import Node
+from tests.effort import FURTHER
 
 INVARIANTS = [minimal.NoLostUpdates, minimal.AtMostOnce]
 
@@ -83,7 +84,7 @@ def test_naive_counter_fails_only_with_a_crash(
     assert failing_seeds(range(100), counter=counter, crash=False) == []
 
 
-@pytest.mark.parametrize("count", [50, pytest.param(1000, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("count", [50, pytest.param(1000, marks=FURTHER)])
 def test_same_nodes_run_in_the_full_simulator(count: int) -> None:
     for seed in range(count):
         sim = scenarios.minimal_trial(seed)

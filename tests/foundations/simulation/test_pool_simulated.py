@@ -31,6 +31,7 @@ from lessons.foundations.simulation.study.pool.scenarios import (
 from lessons.foundations.simulation.study.pool.workload import JobClient, ShutdownClient
 from lessons.node import Client
 from lessons.sim import Constant, Link, Nemesis, Simulation
+from tests.effort import one_in
 
 
 class Script(Client):
@@ -260,6 +261,7 @@ def test_pool_tolerates_a_backward_clock_step() -> None:
     assert sim.state["client"].answered == 20
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("builder", [bad_jobs, flood, closing, nested_jobs])
 def test_invariants_hold_in_every_scenario(builder: Any) -> None:
     for seed in range(40):
@@ -294,7 +296,7 @@ def test_same_seed_gives_the_same_run() -> None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("servers", "rate"), [(1, 0.5), (3, 1.8)])
+@pytest.mark.parametrize(("servers", "rate"), one_in(2, [(1, 0.5), (3, 1.8)]))
 def test_unbounded_queue_matches_erlang_c(servers: int, rate: float) -> None:
     sim = queue_run(
         2,
@@ -313,6 +315,7 @@ def test_unbounded_queue_matches_erlang_c(servers: int, rate: float) -> None:
     )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("policy", ["reject", "drop newest"])
 def test_bounded_queue_rejects_the_predicted_fraction(policy: str) -> None:
     sim = queue_run(
@@ -326,6 +329,7 @@ def test_bounded_queue_rejects_the_predicted_fraction(policy: str) -> None:
     )
 
 
+@pytest.mark.extended
 def test_drop_oldest_loses_as_many_jobs_but_shortens_waits() -> None:
     runs = {
         policy: queue_run(

@@ -37,6 +37,7 @@ def lab(design: str) -> Simulation:
     return sim
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_no_schedule_with_two_retries_and_a_crash_executes_a_request_twice() -> None:
     result = Explorer(scenarios.one_deposit, timers=2, crashes=1, copies=1).run()

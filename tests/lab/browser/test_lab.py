@@ -11,6 +11,7 @@ import pytest
 
 from lessons.lab import Board, BoardLab, On, Picture, Stage, Track, ask, find, to_link
 from lessons.viz.draw import Disk, Sketch, Space
+from tests.effort import one_in
 from tests.lab.browser.conftest import Visit
 from tests.lab.browser.visitor import Visitor
 from tests.lab.labs import COUNTERS, SHELF
@@ -161,7 +162,9 @@ def test_a_lab_starts_again_after_python_has_restarted(visit: Visit) -> None:
     reader.pictured("a is down")
 
 
-@pytest.mark.parametrize(("device", "theme"), [("mouse", "light"), ("touch", "dark")])
+@pytest.mark.parametrize(
+    ("device", "theme"), one_in(2, [("touch", "dark"), ("mouse", "light")])
+)
 @pytest.mark.parametrize("name", MAIN_LABS)
 def test_a_lab_fits_stays_still_and_is_accessible(
     visit: Visit, name: str, device: str, theme: str

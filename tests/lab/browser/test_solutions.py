@@ -10,13 +10,17 @@ import pytest
 
 from lessons.lab import Session, ask, chapters, find
 from lessons.lab.api import LabApi
-from tests.effort import LONG
+from tests.effort import SAMPLE, one_in, sampled
 from tests.lab.browser.conftest import Visit
 from tests.lab.browser.visitor import Visitor
+from tests.lab.scripted_session import MAIN_LABS
 from tests.source import ROOT
 
 NAMES = chapters()
-FIRST_OF_EACH_PART = {name.split("/")[0]: name for name in reversed(NAMES)}.values()
+# The regular run solves each sampled lab once: in test_solutions_in_pages.py, in
+# test_challenges.py, or here.
+ON_THE_SITE = ("foundations/simulation", "cases/last_ticket")
+HERE = set(SAMPLE) - {*ON_THE_SITE, *MAIN_LABS}
 GESTURE = """(root, command) =>
     LessonLab.of(root.parentElement).demo.gestureFor(command)"""
 OVERFLOW = """(it) =>
@@ -84,8 +88,8 @@ def solve(reader: Visitor, session: Session) -> None:
     wait_until(reader, lambda: session.run.solved)
 
 
-@pytest.mark.parametrize("device", ["mouse", "touch"] if LONG else ["mouse"])
-@pytest.mark.parametrize("name", NAMES if LONG else FIRST_OF_EACH_PART)
+@pytest.mark.parametrize("device", one_in(2, ["mouse", "touch"]))
+@pytest.mark.parametrize("name", sampled(NAMES, HERE))
 def test_a_reader_can_perform_the_solutions(
     visit: Visit, name: str, device: str
 ) -> None:
@@ -117,7 +121,7 @@ DRAGS = {
 }
 
 
-@pytest.mark.parametrize("device", ["mouse", "touch"])
+@pytest.mark.parametrize("device", one_in(2, ["mouse", "touch"]))
 @pytest.mark.parametrize("name", DRAGS)
 def test_marks_that_appear_during_play_do_not_cross_labels(
     visit: Visit, name: str, device: str

@@ -403,6 +403,7 @@ def test_the_command_exits_at_the_end_of_its_input() -> None:
     ]
 
 
+@pytest.mark.extended
 def test_the_command_lists_the_known_services() -> None:
     done = subprocess.run(
         [sys.executable, "-m", "lessons", "maelstrom", "node", "rabbit"],

@@ -133,6 +133,7 @@ def rows() -> list[dict[str, str]]:
     ]
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @needs("delayed_tasks")
 def test_backoff_costs_match_brookers_simulator() -> None:

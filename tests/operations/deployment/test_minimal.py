@@ -18,6 +18,7 @@ from lessons.operations.deployment.study.minimal_scenarios import (
 from lessons.sim import script
 
 
+@pytest.mark.extended
 def test_rollouts_survive_controller_crashes():
     assert not sweep(SWEEPS["minimal"], range(16)).failures
 

@@ -44,6 +44,7 @@ def with_faulty_page(
     return board
 
 
+@pytest.mark.extended
 def test_the_budget_helps_however_the_last_challenge_is_solved() -> None:
     # A load of 5 has too few requests, and a limit above the load has no effect.
     rates = (10, 15, 20)

@@ -19,10 +19,11 @@ from lessons.operations.gateway.study.minimal_scenarios import (
 )
 from lessons.operations.gateway.study.view import meters
 from lessons.sim import script
+from tests.effort import FURTHER
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(10), pytest.param(range(10, 200), marks=pytest.mark.extended)]
+    "seeds", [range(10), pytest.param(range(10, 200), marks=FURTHER)]
 )
 def test_invariants_hold_under_faults(seeds: range) -> None:
     assert not sweep(FAULTS_SWEEP, seeds).failures

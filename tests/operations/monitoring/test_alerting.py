@@ -258,6 +258,7 @@ def test_full_outbox_drops_the_oldest_undelivered_resolved_alert():
     )
 
 
+@pytest.mark.extended
 def test_sweep_detects_muted_resolutions():
     assert sweep(
         replace(
@@ -268,6 +269,7 @@ def test_sweep_detects_muted_resolutions():
     ).failures
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("victim", ["monitor", "s1"])
 def test_crash_during_any_sync_loses_no_notification(victim, monkeypatch):
     def world():

@@ -89,6 +89,7 @@ def test_monitor_that_cannot_store_samples_reports_errors_and_stops_its_watchdog
     assert pages
 
 
+@pytest.mark.extended
 def test_rule_that_exceeds_the_alert_limit_still_notifies():
     notifications = []
     page = exposition(f'used{{volume="v{n}"}} 0.99' for n in range(1001))
@@ -101,6 +102,7 @@ def test_rule_that_exceeds_the_alert_limit_still_notifies():
     assert notifications
 
 
+@pytest.mark.extended
 def test_rejected_notification_does_not_block_other_groups():
     delivered = []
 
@@ -284,6 +286,7 @@ def test_alert_that_is_pending_when_the_clock_is_set_back_fires():
     assert sim.node("monitor").alerts() == {"HighLoad a": "firing"}
 
 
+@pytest.mark.extended
 def test_clock_jump_does_not_cost_an_evaluation():
     assert not sweep(FAULT_SUITE.sweeps()["clock_jump"], [202, 281]).failures
 

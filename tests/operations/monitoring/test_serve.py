@@ -62,6 +62,7 @@ def test_promtool_reads_every_endpoint(served, api) -> None:
     assert "\nscrape_duration_seconds\n" in output
 
 
+@pytest.mark.long
 def test_a_target_survives_restarts_and_malformed_metrics(served, api) -> None:
     metrics = ["queue_length 3\n"]
     with http_server(lambda *_: Response("text/plain", metrics[-1])) as url:

@@ -23,6 +23,7 @@ from lessons.operations.scheduler.study.minimal_scenarios import (
     urgent_task,
 )
 from lessons.sim import Simulation, script
+from tests.effort import FURTHER
 
 
 def shared_cluster(
@@ -48,7 +49,8 @@ def counts(sim: Simulation, until: float = 0.3) -> tuple[int, int]:
     return owners["alice"], owners["bob"]
 
 
-@pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=pytest.mark.extended)])
+@pytest.mark.extended
+@pytest.mark.parametrize("seeds", [15, pytest.param(100, marks=FURTHER)])
 def test_tasks_finish_despite_random_faults(seeds: int) -> None:
     result = sweep(minimal_checks.MINIMAL_SWEEP, range(seeds))
     assert not result.failures

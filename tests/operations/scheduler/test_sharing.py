@@ -187,6 +187,7 @@ def test_fair_fill_rejects_an_empty_demand() -> None:
         fair_fill({"alice": {}}, POOL)
 
 
+@pytest.mark.extended
 def test_each_way_to_probe_beats_the_one_before() -> None:
     means = [
         fsum(job_times(way, workers=40, tasks=8, jobs=200))

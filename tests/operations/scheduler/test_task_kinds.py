@@ -75,6 +75,7 @@ def test_scheduled_sql_tasks_run_in_dependency_order():
     assert list(database.run("SELECT id FROM t").rows) == [(7,)]
 
 
+@pytest.mark.extended
 def test_sweep_detects_an_http_task_that_ignores_the_status():
     class IgnoresStatus(SimulatedHttpTask):
         async def post(self, worker, url, key):

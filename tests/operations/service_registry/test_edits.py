@@ -5,21 +5,30 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, verdict_on
+from tests.effort import one_in
 
 pytestmark = pytest.mark.extended
 
 
 @pytest.mark.parametrize(
     ("definition", "old", "new", "verdict"),
-    [
-        ("TTL", "30.0", "22.0", "passed"),
-        ("Registry.on_renew", "= self.monotonic", "+= 0", "violated NoEarlyEviction"),
-        ("Registry", "< compacted", "< compacted - 1", "violated WatchHasNoGaps"),
-        ("Registry", "self.every(1.0, self.evict_expired)", "pass", "stalled"),
-        ("Instance", "else Deregister()", "else Renew()", "stalled ListsConverge"),
-        ("Instance", "return True", "return False", "stalled ListsConverge"),
-        ("SelfPreservingRegistry", "now - time < TTL", "True", "stalled Crashed"),
-    ],
+    one_in(
+        8,
+        [
+            ("TTL", "30.0", "22.0", "passed"),
+            (
+                "Registry.on_renew",
+                "= self.monotonic",
+                "+= 0",
+                "violated NoEarlyEviction",
+            ),
+            ("Registry", "< compacted", "< compacted - 1", "violated WatchHasNoGaps"),
+            ("Registry", "self.every(1.0, self.evict_expired)", "pass", "stalled"),
+            ("Instance", "else Deregister()", "else Renew()", "stalled ListsConverge"),
+            ("Instance", "return True", "return False", "stalled ListsConverge"),
+            ("SelfPreservingRegistry", "now - time < TTL", "True", "stalled Crashed"),
+        ],
+    ),
 )
 def test_the_verdict_on_an_edit(
     definition: str, old: str, new: str, verdict: str

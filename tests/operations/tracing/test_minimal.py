@@ -21,6 +21,7 @@ from lessons.operations.tracing.study.minimal_scenarios import (
     shop,
 )
 from lessons.sim import Simulation, script
+from tests.effort import FURTHER
 
 
 def collector_after(sim: Simulation, until: float) -> Any:
@@ -89,7 +90,7 @@ def test_a_crash_before_the_decision_loses_the_failed_trace() -> None:
     assert not kept(sim)
 
 
-@pytest.mark.parametrize("seeds", [12, pytest.param(300, marks=pytest.mark.extended)])
+@pytest.mark.parametrize("seeds", [12, pytest.param(300, marks=FURTHER)])
 def test_invariants_hold_under_random_faults(seeds: int) -> None:
     result = sweep(faulty_shop, range(seeds), until=6.0, final_checks=FINAL_CHECKS)
     assert not result.failures

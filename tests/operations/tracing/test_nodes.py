@@ -303,6 +303,7 @@ def test_trigger_exports_only_its_trace_and_misses_overwritten_spans() -> None:
     assert [len(tree.spans) for tree in kept(sim)] == [4]
 
 
+@pytest.mark.extended
 def test_tail_and_retroactive_sampling_capture_every_failure() -> None:
     tail = sampling_cost("tail")
     ring = sampling_cost("retroactive")

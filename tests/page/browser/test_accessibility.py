@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from typing import TYPE_CHECKING
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.book.visits import PHONE, accessibility_violations, phone_width
@@ -14,6 +15,7 @@ if TYPE_CHECKING:
     from playwright.sync_api import Page
 
 
+@pytest.mark.long
 def test_axe_finds_no_serious_violations_before_python_starts(reader: Reader) -> None:
     for_each_scheme(reader.page, "waiting")
 

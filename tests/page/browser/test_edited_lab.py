@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import pytest
 from playwright.sync_api import expect
 
 from tests.browser import save_screenshot
@@ -108,6 +109,7 @@ def insert(visitor: Visitor, function: str, before: str, text: str) -> None:
     visitor.page.keyboard.press("Control+Enter")
 
 
+@pytest.mark.long
 def test_the_words_around_the_picture_follow_an_edit(reader: Reader) -> None:
     visitor = open_lab(reader, "agreement/paxos")
     visitor.press("Challenge 4", "Show me", "Replay with the remedy", "Break it")
@@ -141,6 +143,7 @@ def test_an_endless_loop_can_be_left_even_after_a_reload(reader: Reader) -> None
         assert "Your edit" not in design.input_value()
 
 
+@pytest.mark.long
 def test_code_wraps_tab_passes_through_it_and_back_closes_it(reader: Reader) -> None:
     page = reader.page
     visitor = open_lab(reader, "partitioning/hash_ring")

@@ -6,6 +6,7 @@ import pytest
 from playwright.sync_api import Page, expect
 
 from tests.browser import save_screenshot
+from tests.effort import one_in
 from tests.page.browser.reader import FIRST, TIMEOUT, Reader
 from tests.page.browser.test_test_my_edit import RAFT, change
 
@@ -20,7 +21,7 @@ FAIL = "failStart(new Error('Python could not be started: Failed to fetch'))"
 
 
 @on_both_screens
-@pytest.mark.parametrize("path", ["book/index", RAFT])
+@pytest.mark.parametrize("path", one_in(2, ["book/index", RAFT]))
 def test_a_lab_reports_beside_the_control_at_either_edge_of_the_window(
     page: Page, address: str, path: str, width: int, height: int
 ) -> None:
@@ -105,6 +106,7 @@ def test_the_editor_marks_changed_added_and_deleted_lines(
         assert editor.get_attribute("aria-description").endswith(words)
 
 
+@pytest.mark.long
 def test_a_crash_of_python_is_reported_and_the_next_run_works(
     page: Page, reader: Reader
 ) -> None:

@@ -49,12 +49,17 @@ def nginx(site: Path, tmp_path: Path) -> Iterator[str]:
         yield f"http://{LOOPBACK}:{port}/courses/book"
 
 
-def test_the_landing_lab_and_jupyterlite_run_on_nginx(page: Page, nginx: str) -> None:
+def test_the_landing_lab_runs_on_nginx(page: Page, nginx: str) -> None:
     page.set_default_timeout(TIMEOUT)
     page.goto(f"{nginx}/book/index.html")
     page.evaluate("LessonPython.start()")
     Visitor(page.locator(".ll")).press("Crash leader")
     page.locator(".ll").get_by_role("button", name="crashed").first.wait_for()
+
+
+@pytest.mark.long
+def test_jupyterlite_runs_on_nginx(page: Page, nginx: str) -> None:
+    page.set_default_timeout(TIMEOUT)
     notebook = tab.open_notebook(page, nginx)
     tab.run(notebook, FIRST, "import lessons; print(lessons.__name__, 6 * 7)")
     notebook.get_by_text("lessons 42").wait_for()

@@ -7,16 +7,29 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
+from tests.browser import new_page
+from tests.effort import one_in
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.reader import SECOND, TIMEOUT
 from tests.page.browser.tab import move_a_slider, open_notebook, run
 from tests.viz.browser.student import Student
 
 if TYPE_CHECKING:
+    from collections.abc import Iterator
     from pathlib import Path
 
-    from playwright.sync_api import Page
+    from playwright.sync_api import Browser, Page
 
+#: The cells with these texts have each kind of output, without the slow measurements.
+EXCERPT = (
+    "install.md",
+    "six instead of two",
+    "%load_ext",
+    "%%minimal hash_ring",
+    "import LAB",
+    "import matplotlib",
+    '"hash_ring/monotonicity"',
+)
 PLAYER = """\
 from lessons.foundations.simulation.study.checks.scenarios import counter_run
 from lessons.viz import play
@@ -45,12 +58,23 @@ def test_widgets_and_players_work_under_the_policy_without_external_requests(
     assert [text for text in said if "Content Security Policy" in text] == []
 
 
+@pytest.fixture
+def newcomer(browser: Browser) -> Iterator[Page]:
+    """A page without the notebooks that other tests have saved."""
+    with new_page(browser) as page:
+        yield page
+
+
+@pytest.mark.parametrize("extent", one_in(2, ["excerpt", "whole"]))
 def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
-    page: Page, address: str, site: Path
+    newcomer: Page, address: str, site: Path, extent: str
 ) -> None:
+    page = newcomer
     needs_python(site)
     path = "partitioning/hash_ring.ipynb"
     student = Student(page, f"{address}/lite/notebooks/index.html?path={path}")
+    if extent == "excerpt":
+        student.keep_only(EXCERPT)
     student.command("notebook:run-all-cells")
     outputs = page.locator(".jp-OutputArea-output").all_text_contents()
     assert [text for text in outputs if "Traceback (most recent" in text] == []

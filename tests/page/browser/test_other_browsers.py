@@ -10,6 +10,7 @@ from pathlib import Path
 import pytest
 
 from lessons.classroom.exercise import find
+from tests.effort import one_in
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.engines import Engine, firefox, webkit
 
@@ -19,7 +20,7 @@ EXERCISE = "document.querySelector('#exercises div.cell:not(.tag_hide-input)')"
 SOLVED = "✓ Solved."
 
 
-@pytest.fixture(scope="module", params=[webkit, firefox])
+@pytest.fixture(scope="module", params=one_in(2, [webkit, firefox]))
 def tab(
     request: pytest.FixtureRequest, site: Path, tmp_path_factory: pytest.TempPathFactory
 ) -> Iterator[Engine]:

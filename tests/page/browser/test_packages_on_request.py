@@ -71,6 +71,7 @@ def test_a_package_with_the_wrong_hash_is_rejected(
     reader_without_numpy.wait_for("numpy could not be loaded")
 
 
+@pytest.mark.long
 def test_the_cell_uses_the_package_once_it_is_loaded(
     page: Page, reader: Reader
 ) -> None:

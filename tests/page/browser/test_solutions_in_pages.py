@@ -16,15 +16,14 @@ import pytest
 from lessons.lab import chapters, find
 from lessons.lab.api import LabApi
 from tests.browser import watch
-from tests.effort import LONG
-from tests.lab.browser.test_solutions import solve
+from tests.effort import one_in, sampled
+from tests.lab.browser.test_solutions import ON_THE_SITE, solve
 from tests.lab.browser.visitor import Visitor
 from tests.page.browser.conftest import needs_python
 
 if TYPE_CHECKING:
     from playwright.sync_api import Browser
 
-SAMPLE = ("agreement/paxos", "cases/last_ticket")
 WINDOWS: dict[str, Any] = {
     "mouse": {"width": 1366, "height": 640},
     "touch": {"width": 390, "height": 664},
@@ -58,7 +57,7 @@ class Twin(LabApi):
                 self.differences.append((part, ours.get(part), theirs.get(part)))
 
 
-@pytest.fixture(params=WINDOWS if LONG else ["mouse"])
+@pytest.fixture(params=one_in(2, WINDOWS))
 def newcomer(
     request: pytest.FixtureRequest, browser: Browser, site: Path
 ) -> Iterator[Visitor]:
@@ -72,7 +71,7 @@ def newcomer(
     assert page.errors + page.foreign == []
 
 
-@pytest.mark.parametrize("name", chapters() if LONG else SAMPLE)
+@pytest.mark.parametrize("name", sampled(chapters(), ON_THE_SITE))
 def test_a_lab_opens_from_its_thumbnail_and_its_challenges_can_be_solved(
     newcomer: Visitor, address: str, name: str
 ) -> None:

@@ -142,6 +142,7 @@ def test_owner_predicts_the_node_without_admitting_the_key() -> None:
     assert BoundedLoad(HashRing(["a", "b"]), 1).owner("k") in "ab"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("factor", "most"), [(1.05, 4.0), (1.25, 0.8), (2.0, 0.05)])
 def test_admitting_or_releasing_a_key_moves_few_others(
     factor: float, most: float

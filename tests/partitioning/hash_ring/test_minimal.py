@@ -15,6 +15,7 @@ from lessons.partitioning.hash_ring.study.minimal_checks import (
     ring_of,
     violations,
 )
+from tests.effort import FURTHER
 
 
 def clockwise(ring: Ring, position: int) -> list[str]:
@@ -26,8 +27,9 @@ def test_the_hash_is_that_of_the_full_package() -> None:
     assert stable_hash("user:17") == blake("user:17")
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
-    "seeds", [range(20), pytest.param(range(20, 150), marks=pytest.mark.extended)]
+    "seeds", [range(20), pytest.param(range(20, 150), marks=FURTHER)]
 )
 def test_the_core_properties_hold_on_random_clusters(seeds: range) -> None:
     for seed in seeds:

@@ -18,6 +18,7 @@ from lessons.trace import Sent
 SEEDS = range(40)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(("rule", "least"), [(Monotone, 40), (BoundedMisses, 35)])
 def test_modulo_violates_both_invariants_for_most_seeds(
     rule: object, least: int
@@ -28,6 +29,7 @@ def test_modulo_violates_both_invariants_for_most_seeds(
     assert sum(trace.violation is not None for trace in traces) >= least
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("by", [HashRing, Jump, Rendezvous])
 def test_consistent_placements_are_monotone_for_every_seed(
     by: type[Placement],
@@ -36,6 +38,7 @@ def test_consistent_placements_are_monotone_for_every_seed(
         assert_invariants(cache_run(seed, by).run(until=30))
 
 
+@pytest.mark.extended
 def test_the_ring_rarely_causes_too_many_misses() -> None:
     traces = [
         cache_run(seed, HashRing, invariants=[BoundedMisses]).run(until=30)

@@ -128,6 +128,7 @@ def test_the_command_rejects_invalid_arguments(arguments: list[str]) -> None:
     assert main(["peer", "--listen", *arguments]) == 2
 
 
+@pytest.mark.extended
 def test_a_client_survives_a_referral_to_another_client(tmp_path: Path) -> None:
     options = PeerOptions(timeout=2.0)
     with serving("peer_to_peer", tmp_path) as served, ExitStack() as stack:

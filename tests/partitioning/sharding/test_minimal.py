@@ -10,6 +10,7 @@ from lessons.partitioning.sharding.study import minimal_scenarios
 from lessons.partitioning.sharding.study.checks import naive
 from lessons.partitioning.sharding.study.checks.invariants import Linearizable
 from lessons.sim import Simulation, script
+from tests.effort import FURTHER
 
 
 def reads(sim: Simulation) -> list[str | None]:
@@ -77,7 +78,7 @@ def test_a_fenced_write_does_not_reappear_when_the_shard_moves_back() -> None:
 
 
 @pytest.mark.parametrize(
-    "seeds", [range(5), pytest.param(range(5, 150), marks=pytest.mark.extended)]
+    "seeds", [range(5), pytest.param(range(5, 150), marks=FURTHER)]
 )
 def test_random_runs_are_linearizable(seeds: range) -> None:
     result = sweep(

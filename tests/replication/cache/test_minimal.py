@@ -84,6 +84,7 @@ def test_a_short_lease_never_fills_the_cache() -> None:
     assert sim.state["cache"].entry is None
 
 
+@pytest.mark.extended
 def test_the_sweep_separates_the_plain_cache_from_the_leased_one() -> None:
     assert not sweep(SWEEPS["minimal"], range(20)).failures
     assert sweep(partial(busy_shop, design=PlainCache), range(10), until=4.0).failures

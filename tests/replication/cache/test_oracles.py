@@ -48,6 +48,7 @@ def test_belady_matches_the_reference() -> None:
         assert best(keys, entries) == case["hits"]["best"], (case["trace"], entries)
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_w_tinylfu_is_within_three_points_of_the_best_reference() -> None:
     for keys, entries, case in cases():

@@ -16,6 +16,7 @@ from lessons.replication.consistency_models.study.checks.scenarios import (
 )
 from lessons.replication.consistency_models.study.histories import History, verdicts
 from lessons.sim import Simulation, script
+from tests.effort import FURTHER
 
 MISS_EACH_OTHER = (
     "1.2 alice put x 2; 1.5 bob put y 2; 1.8 alice get y f2; 2.1 bob get x f2"
@@ -73,7 +74,8 @@ def test_each_history_separates_two_models(history: History, violated: int) -> N
     assert models_violated(history) == violated
 
 
-@pytest.mark.parametrize("seeds", [6, pytest.param(60, marks=pytest.mark.extended)])
+@pytest.mark.extended
+@pytest.mark.parametrize("seeds", [6, pytest.param(60, marks=FURTHER)])
 def test_random_histories_respect_the_implications(seeds: int) -> None:
     build = partial(busy_shards, faults=True)
     found = set()

@@ -107,6 +107,7 @@ def test_an_invalid_write_is_rejected_and_changes_nothing(
     assert log_length(sim, "leader") == 0
 
 
+@pytest.mark.extended
 def test_a_follower_recovers_a_log_that_is_larger_than_a_message() -> None:
     async def steps(client: ShardedClient) -> None:
         for number in range(80):

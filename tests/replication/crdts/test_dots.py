@@ -24,6 +24,7 @@ def dots_of(context: CausalContext) -> set[Dot]:
     }
 
 
+@pytest.mark.extended
 @given(mine=DOTS, theirs=DOTS)
 def test_a_context_behaves_like_a_set_of_dots(mine: set[Dot], theirs: set[Dot]) -> None:
     context, other = CausalContext.of(mine), CausalContext.of(theirs)

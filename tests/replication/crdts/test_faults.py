@@ -82,6 +82,7 @@ def test_a_delayed_duplicate_does_not_revive_a_removed_element(node: Any) -> Non
     assert replica(sim, "alice").value == set()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("node", PROTOCOLS)
 def test_the_disk_does_not_fill_up_with_the_history_of_a_counter(node: Any) -> None:
     increments = [update(number, "increment", 1) for number in range(1, 301)]

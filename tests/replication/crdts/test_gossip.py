@@ -48,6 +48,7 @@ def test_state_gossip_converges_under_random_faults() -> None:
     sweep(StateGossip, range(len(EVERY)))
 
 
+@pytest.mark.extended
 def test_five_replicas_converge_under_every_kind_of_fault() -> None:
     everything = Nemesis(every=0.15, duration=0.3)
     for seed in range(6):
@@ -225,6 +226,7 @@ def test_a_full_disk_rejects_the_update_and_changes_nothing() -> None:
     assert sim.state["alice"].value == set() and sim.state["alice"].seen == {}
 
 
+@pytest.mark.extended
 def test_updates_survive_a_crash_at_any_moment() -> None:
     for moment in range(60):
         sim = crdt_run(

@@ -220,6 +220,7 @@ def test_the_number_of_buffered_events_is_limited(
     assert state.value == "ab" and state.waiting == []
 
 
+@pytest.mark.extended
 def test_replicas_that_accept_the_same_arbitrary_events_converge() -> None:
     for seed in range(300):
         rng, known, events = Random(seed), list[Dot](), list[Events]()

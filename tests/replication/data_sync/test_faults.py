@@ -2,6 +2,8 @@
 
 import asyncio
 
+import pytest
+
 from lessons.foundations.merkle_trees import TreeReply
 from lessons.net import Address, MessageRegistry, NodeConfig, NodeServer, find
 from lessons.node import (
@@ -57,6 +59,7 @@ async def sync_over_tcp(vocabulary, make_device, values):
         await source.stop()
 
 
+@pytest.mark.extended
 def test_large_values_are_synchronised_over_tcp():
     vocabulary = MessageRegistry.of(Device, more=(ChangeList, VersionList, TreeReply))
     # Each value is below the limit of 65,536 characters.

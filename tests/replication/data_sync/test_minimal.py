@@ -84,6 +84,7 @@ def test_a_feed_that_omits_records_violates_an_invariant() -> None:
     assert sim.violation.invariant in ("CheckpointIsSafe", "Convergence")
 
 
+@pytest.mark.extended
 def test_the_invariants_hold_under_random_faults() -> None:
     assert not sweep(SWEEPS["minimal"], range(20)).failures
 

@@ -29,6 +29,7 @@ from lessons.replication.data_sync import (
     resolve_conflict,
     synchronise,
 )
+from tests.effort import one_in
 
 KEYS = ("a1", "a2", "b1")
 
@@ -102,7 +103,7 @@ class World:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("first", range(0, 200, 100))
+@pytest.mark.parametrize("first", one_in(2, range(0, 200, 100)))
 def test_replicas_converge_on_the_writes_that_were_not_superseded(first: int) -> None:
     for seed in range(first, first + 100):
         world = World(seed)

@@ -299,6 +299,7 @@ def test_full_coordinator_stores_nothing_and_serves_reads() -> None:
     assert found == QuorumResult("ticket", ("1 ticket",), found.context)
 
 
+@pytest.mark.extended
 def test_write_reported_as_failed_is_never_read() -> None:
     build = partial(random_faults, options=FAST_REPAIR, rounds=12, fault_duration=3.0)
     world = Sweep(
@@ -368,6 +369,7 @@ def test_full_disk_keeps_hints_in_memory() -> None:
     assert hints.of("n2") == ["ticket"]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     ("replication_factor", "after", "dead"),
     [

@@ -64,6 +64,7 @@ def test_quorums_and_fault_tolerance_match_the_reference() -> None:
         ]
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_load_matches_the_reference() -> None:
     for case in cases("load"):

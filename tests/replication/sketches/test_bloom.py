@@ -45,6 +45,7 @@ def test_no_false_negatives(added: list[str | bytes]) -> None:
     assert not any(bloom.add(item) for item in added), "the second time nothing is new"
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("error", [0.3, 0.01, 0.0001])
 def test_false_positive_rate_holds_only_up_to_the_capacity(
     error: float,

@@ -27,6 +27,7 @@ def counted(p: int, count: int, seed: int = 1) -> HyperLogLog:
     return counter
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("count", [20, 160, 640, 5000])
 def test_standard_error_holds_at_every_cardinality(count: int) -> None:
     runs = [counted(6, count, seed).count() / count - 1 for seed in range(200)]

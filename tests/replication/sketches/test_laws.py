@@ -54,6 +54,7 @@ def items(kind: str) -> st.SearchStrategy[list[object]]:
     )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", KINDS)
 @SOME
 @given(data=st.data())
@@ -199,6 +200,7 @@ def test_the_size_stays_bounded(kind: str, most: int) -> None:
     assert BoundedSize(filled(KINDS[kind], added), most) is None
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("kind", KINDS)
 @SOME
 @given(data=st.data())

@@ -37,6 +37,7 @@ def test_guarantees_hold(seed: int) -> None:
     check_seed(seed)
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_guarantees_hold_for_more_seeds() -> None:
     for seed in range(20, 200):

@@ -40,6 +40,7 @@ def test_registers_are_those_of_the_server() -> None:
         ]
 
 
+@pytest.mark.extended
 def test_the_count_grows_as_on_the_server() -> None:
     for case in cases("redis_growth*.json"):
         counter = server_counter()
@@ -51,6 +52,7 @@ def test_the_count_grows_as_on_the_server() -> None:
         assert sha256(counter.registers).hexdigest() == case["registers_sha256"]
 
 
+@pytest.mark.extended
 def test_unions_count_as_on_the_server() -> None:
     for case in cases("redis_unions*.json"):
         parts = [server_counter(*part) for part in case["sets"]]

@@ -252,6 +252,7 @@ def test_the_order_of_merges_changes_a_t_digest() -> None:
     assert forwards.quantile(0.9) != backwards.quantile(0.9)
 
 
+@pytest.mark.extended
 @settings(derandomize=not LONG)
 @given(st.lists(st.tuples(st.floats(-1e9, 1e9), st.integers(1, 5)), max_size=8))
 def test_a_weight_equals_as_many_repetitions(entries: list[tuple[float, int]]) -> None:

@@ -25,6 +25,7 @@ from lessons.replication.verification.study.server import Server
 from tests.lab.playing import play
 
 
+@pytest.mark.extended
 def test_the_checker_agrees_with_the_full_one_and_with_the_definition():
     assert sweep(scenarios.SWEEPS["histories"], range(100)).holds
     histories = [convert(random_history(seed)) for seed in range(1000)]
@@ -70,6 +71,7 @@ def test_the_search_finds_a_shortest_run_and_visits_each_state_once():
     assert explore(0, steps, lambda state: True) == (None, 20)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("reads", [1, 2, 3])
 @pytest.mark.parametrize(
     ("model", "server"), [(ServerModel, Server), (EagerModel, EagerServer)]

@@ -151,6 +151,7 @@ def test_worker_serves_only_its_data_files() -> None:
     follow(cluster(), script)
 
 
+@pytest.mark.extended
 def test_shuffle_and_result_may_exceed_the_message_size() -> None:
     texts = [f"{number:03}" + "x" * 50_000 for number in range(100)]
 

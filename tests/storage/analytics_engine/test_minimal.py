@@ -4,6 +4,8 @@ from __future__ import annotations
 
 from functools import partial
 
+import pytest
+
 from lessons.check import counterexample_for, sweep
 from lessons.minimal import analytics_engine as minimal
 from lessons.minimal.analytics_engine import Between, Query
@@ -47,6 +49,7 @@ def test_a_scan_skips_row_groups_and_columns() -> None:
     assert batches == [{"month": [7, 7, 8], "delay": [60, 5, 25]}]
 
 
+@pytest.mark.extended
 def test_random_queries_match_the_reference_under_faults() -> None:
     assert not sweep(runs.SWEEP, range(40)).failures
 

@@ -11,7 +11,7 @@ from hypothesis import strategies as st
 from lessons.agreement.transactions.messages import COMMITTING
 from lessons.storage.distributed_sql import RetryTransaction, partitioned
 from lessons.storage.distributed_sql.study.checks.naive import AbortsWithoutAsking
-from tests.effort import LONG
+from tests.effort import long_unless
 from tests.generated import generated
 from tests.storage.distributed_sql.bench import Bench
 from tests.storage.distributed_sql.commit_drill import (
@@ -45,8 +45,11 @@ def test_the_outcome_is_kept_for_each_straggler(straggler: tuple[str, str]) -> N
     assert CommitDrill(Case(straggler=straggler)).run()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("changes", range(1, CHANGES + 1))
-@pytest.mark.parametrize("fault", FAULTS if LONG else ["isolate"])
+@pytest.mark.parametrize(
+    "fault", [pytest.param(it, marks=long_unless(it == "isolate")) for it in FAULTS]
+)
 def test_a_shard_fails_after_each_change(fault: str, changes: int) -> None:
     rng = Random(f"{fault} {changes}")
     coordinator = rng.choice(COORDINATOR_FAULTS)
@@ -54,6 +57,7 @@ def test_a_shard_fails_after_each_change(fault: str, changes: int) -> None:
     CommitDrill(Case([Strike(changes, fault)], coordinator, straggler)).run()
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("changes", [7, 11, 13, 15, 17, 23])  # Those of a primary.
 @pytest.mark.parametrize("fault", ["successor is ahead", "successor is behind"])
 def test_a_change_reaches_only_one_backup(fault: str, changes: int) -> None:
@@ -67,6 +71,7 @@ def strikes(most_changes: int) -> st.SearchStrategy[Strike]:
 
 
 @pytest.mark.extended
+@pytest.mark.long
 @generated(60)
 @given(
     st.builds(

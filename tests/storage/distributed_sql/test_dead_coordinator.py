@@ -29,7 +29,7 @@ from lessons.storage.distributed_sql.study.checks.invariants import (
 )
 from lessons.storage.distributed_sql.study.checks.naive import AbortsWithoutAsking
 from lessons.storage.distributed_sql.study.checks.scenarios import SWEEPS
-from tests.effort import LONG
+from tests.effort import LONG, one_in
 from tests.storage.distributed_sql.bench import Bench
 from tests.storage.distributed_sql.naive import ExpireByAge
 
@@ -105,8 +105,9 @@ FURTHER_FAULTS: dict[str, Callable[[Commit], object]] = {
 }
 
 
-@pytest.mark.parametrize("staged", [False, pytest.param(True, marks=EXTENDED)])
-@pytest.mark.parametrize("fault", FURTHER_FAULTS)
+@pytest.mark.extended
+@pytest.mark.parametrize("staged", [False, pytest.param(True, marks=pytest.mark.long)])
+@pytest.mark.parametrize("fault", one_in(3, FURTHER_FAULTS))
 def test_the_coordinator_dies_at_every_step(fault: str, staged: bool) -> None:
     outcomes = set()
     for step in count():  # Every message takes 1 ms.
@@ -232,6 +233,7 @@ def test_the_sweep_rejects_shards_that_abort_without_asking() -> None:
     assert "TransfersAreAtomic" in [each.invariant for each in result.failures]
 
 
+@pytest.mark.extended
 @EXTENDED
 @pytest.mark.long
 @pytest.mark.parametrize("first", range(0, 300, 50))

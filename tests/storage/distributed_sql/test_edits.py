@@ -5,28 +5,37 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, report_on, verdict_on
+from tests.effort import one_in
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("definition", "old", "new", "outcome"),
-    [
-        ("Shard.on_outcome", "outcome.commit_time is not None", "False", "violated"),
-        ("Shard.conflicts", "is_held or ", "", "violated"),
-        ("Shard.conflicts", "time > start", "False", "violated"),
-        ("Shard.must_wait", "start < scan.time", "False", "violated"),
-        ("Transaction.get", "self.writes.get(key) or ", "", "violated"),
-        ("Transaction.owned_by", "{owner}/", "{owner}", "violated"),
-        ("Transaction.commit", "all(", "any(", "violated"),
-        (
-            "Transaction.decide",
-            "outcome.commit_time",
-            "proposal.commit_time",
-            "violated",
-        ),
-        ("Shard.on_outcome", "self.changed.notify_all()", "pass", "stalled"),
-        ("Shard.resolve", "while tx", "if tx", "stalled"),
-    ],
+    one_in(
+        8,
+        [
+            (
+                "Shard.on_outcome",
+                "outcome.commit_time is not None",
+                "False",
+                "violated",
+            ),
+            ("Shard.conflicts", "is_held or ", "", "violated"),
+            ("Shard.conflicts", "time > start", "False", "violated"),
+            ("Shard.must_wait", "start < scan.time", "False", "violated"),
+            ("Transaction.get", "self.writes.get(key) or ", "", "violated"),
+            ("Transaction.owned_by", "{owner}/", "{owner}", "violated"),
+            ("Transaction.commit", "all(", "any(", "violated"),
+            (
+                "Transaction.decide",
+                "outcome.commit_time",
+                "proposal.commit_time",
+                "violated",
+            ),
+            ("Shard.on_outcome", "self.changed.notify_all()", "pass", "stalled"),
+            ("Shard.resolve", "while tx", "if tx", "stalled"),
+        ],
+    ),
 )
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str
@@ -40,7 +49,9 @@ def longer_wait(factor: int) -> tuple[str, str, str, str]:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize(("factor", "outcome"), [(100, "passed"), (1000, "stalled")])
+@pytest.mark.parametrize(
+    ("factor", "outcome"), one_in(2, [(100, "passed"), (1000, "stalled")])
+)
 def test_a_longer_wait_is_never_a_violation(factor: int, outcome: str) -> None:
     report = report_on(*longer_wait(factor))
     assert report.outcome == outcome, report

@@ -85,6 +85,7 @@ class LoadedCluster(Bench):
         return max(b - a for a, b in pairwise(self.acknowledged))
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("victim", ["primary", "backup", "oracle"])
 @pytest.mark.parametrize("phase", ["steady", "rejoined", "bulk"])
 def test_writes_resume_soon_after_a_kill(phase: str, victim: str) -> None:

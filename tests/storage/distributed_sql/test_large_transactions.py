@@ -108,6 +108,7 @@ def test_escalated_lock_blocks_writers_but_not_readers() -> None:
     assert sql("alice", "COMMIT; SELECT count(*) FROM t") == ((10,),)
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("victim", ["n1", "s1"])
 def test_staged_commit_is_atomic_wherever_a_crash_interrupts_it(victim: str) -> None:
     counts = set()

@@ -33,6 +33,7 @@ def assert_messages_fit(sql: Bench) -> None:
             CLUSTER.vocabulary.unpack(*json.loads(text))
 
 
+@pytest.mark.extended
 def test_concurrent_large_commits_and_backfill_fit_in_frames() -> None:
     sql = Bench(shards=REPLICATED)
     sql.sim.faults.crash("s3")
@@ -50,6 +51,7 @@ def test_concurrent_large_commits_and_backfill_fit_in_frames() -> None:
     assert_messages_fit(sql)
 
 
+@pytest.mark.extended
 def test_many_lookups_and_long_ranges_fit_into_frames() -> None:
     sql = Bench(setup=["CREATE TABLE t (k TEXT PRIMARY KEY, v TEXT)"])
     sql("alice", "BEGIN")

@@ -43,10 +43,12 @@ def test_the_first_of_two_writers_wins(delay: float) -> None:
     assert sim.state["n2"].answer == "aborted"
 
 
+@pytest.mark.extended
 def test_random_runs_keep_the_invariants() -> None:
     assert sweep(MINIMAL_SWEEP, range(1000 if LONG else 50)).holds
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("design", DESIGNS.values())
 def test_only_the_correct_design_survives_every_fault_of_the_lab(design: type) -> None:
     losses = ["", "Prepare to s1", "Prepare to s2", "Propose to s1", "Outcome to s2"]

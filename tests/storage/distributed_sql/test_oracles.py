@@ -136,6 +136,7 @@ def fits(serial: Any, outcome: Outcome, texts: dict[str, str]) -> bool:
     )
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @cases("schedules")
 def test_every_interleaving_is_serializable(case: Any) -> None:

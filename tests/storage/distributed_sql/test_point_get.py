@@ -46,6 +46,7 @@ def outcome(run: Callable[..., object], *args: object) -> object:
         return error.sqlstate
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("key_type", ["INTEGER", "FLOAT", "NUMERIC(4, 1)", "TEXT"])
 def test_key_lookups_agree_with_a_single_node(key_type: str) -> None:
     setup = (

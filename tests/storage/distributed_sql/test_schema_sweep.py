@@ -19,6 +19,7 @@ def first_failure() -> str:
     return next((str(each.failures[0]) for each in results if each.failures), "")
 
 
+@pytest.mark.extended
 def test_it_finds_a_commit_that_loses_its_extra_batches(monkeypatch) -> None:
     async def stage(self, shard, work):
         return replace(work, writes=work.writes[: self.limits.max_batch_writes])
@@ -27,6 +28,7 @@ def test_it_finds_a_commit_that_loses_its_extra_batches(monkeypatch) -> None:
     assert "MatchesSingleNode" in first_failure()
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_it_finds_a_writer_that_commits_with_an_old_schema(monkeypatch) -> None:
     correct = OracleClient.commit_timestamp
@@ -40,6 +42,7 @@ def test_it_finds_a_writer_that_commits_with_an_old_schema(monkeypatch) -> None:
     assert "MatchesSingleNode" in first_failure()
 
 
+@pytest.mark.extended
 def test_it_finds_a_row_id_that_is_used_twice(monkeypatch: pytest.MonkeyPatch) -> None:
     read = Sequences.read
 

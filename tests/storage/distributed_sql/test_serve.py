@@ -23,7 +23,7 @@ from lessons.partitioning.sharding import ShardClient
 from lessons.real import postgres
 from lessons.storage.distributed_sql.serve.wire import frame, int16, int32, string
 from lessons.storage.distributed_sql.study.cluster import ORACLES, SQL_SERVERS
-from tests.effort import LONG
+from tests.effort import LONG, one_in
 from tests.serving import (
     MAX_OUTAGE,
     PASSWORD,
@@ -407,7 +407,7 @@ def test_the_commands_on_the_page(served: Served) -> None:
     assert " alice |   70.00\n bob   |  130.00\n" in output
 
 
-@pytest.mark.parametrize("victim", ["oracle", "primary"])
+@pytest.mark.parametrize("victim", one_in(2, ["oracle", "primary"]))
 def test_a_crash_under_load_loses_no_commit(
     served: Served, db: Any, victim: str
 ) -> None:
@@ -444,6 +444,7 @@ def append_to_lists(served: Served, number: int) -> TxnRecord:
     return TxnRecord(str(number), steps, outcome, str(number), called, monotonic())
 
 
+@pytest.mark.long
 def test_histories_stay_serializable_when_sql_servers_are_killed(
     served: Served, db: Any
 ) -> None:

@@ -138,6 +138,7 @@ def compare_query(pair: Pair, text: str, may_refuse: bool = False) -> None:
         assert_same(ours[:2], real[:2], text)
 
 
+@pytest.mark.long
 @generated(30)
 @example(["SELECT x FROM s WHERE id < 0 EXCEPT SELECT substr(x, 2, -1) FROM s"])
 @example(["SELECT substr('a', 1, -1) FROM s WHERE id < 0"])
@@ -251,6 +252,7 @@ def take_turn(pair: Pair, text: str, history: list[str]) -> bool:
     return ours.error != "40" or not intended("conflict")
 
 
+@pytest.mark.long
 @generated(30)
 @example(["alice: DELETE FROM t", "alice: SELEC 1", "bob: DELETE FROM t"], "BEGIN")
 @example(["alice: DELETE FROM t; COMMIT; SELEC 1"], "BEGIN")

@@ -5,25 +5,34 @@ from importlib import import_module
 import pytest
 
 from tests.edits import edited, verdict_on
+from tests.effort import one_in
 
 
 @pytest.mark.extended
 @pytest.mark.parametrize(
     ("definition", "old", "new", "outcome"),
-    [
-        ("ChunkServer.on_read", "self.is_current(request.handle)", "True", "violated"),
-        ("ChunkServer", "0.9 * ", "", "violated"),
-        ("Master", "self.alive(chunk.servers) == survivors", "True", "violated"),
-        ("Master.start", "self.monotonic", "-1.0", "violated"),
-        ("ChunkServer.start", "self.monotonic", "self.monotonic + 0.4", "violated"),
-        ("ChunkServer", " or mutation.serial != old.serial + 1", "", "violated"),
-        ("ChunkServer", "write.chunk.version != old.version or ", "", "violated"),
-        ("Master.new_version", "self.disk.sync()", "pass", "violated"),
-        ("Master.save", "self.disk.sync()", "pass", "violated"),
-        ("ChunkServer.save", "self.disk.sync()", "pass", "violated"),
-        ("FileClient.read_chunk", "handle, start", "handle, 0", "violated"),
-        ("Master.alive", "> cutoff", ">= 0", "stalled"),
-    ],
+    one_in(
+        8,
+        [
+            (
+                "ChunkServer.on_read",
+                "self.is_current(request.handle)",
+                "True",
+                "violated",
+            ),
+            ("ChunkServer", "0.9 * ", "", "violated"),
+            ("Master", "self.alive(chunk.servers) == survivors", "True", "violated"),
+            ("Master.start", "self.monotonic", "-1.0", "violated"),
+            ("ChunkServer.start", "self.monotonic", "self.monotonic + 0.4", "violated"),
+            ("ChunkServer", " or mutation.serial != old.serial + 1", "", "violated"),
+            ("ChunkServer", "write.chunk.version != old.version or ", "", "violated"),
+            ("Master.new_version", "self.disk.sync()", "pass", "violated"),
+            ("Master.save", "self.disk.sync()", "pass", "violated"),
+            ("ChunkServer.save", "self.disk.sync()", "pass", "violated"),
+            ("FileClient.read_chunk", "handle, start", "handle, 0", "violated"),
+            ("Master.alive", "> cutoff", ">= 0", "stalled"),
+        ],
+    ),
 )
 def test_a_harmful_edit_is_exposed(
     definition: str, old: str, new: str, outcome: str

@@ -44,6 +44,7 @@ def test_chunk_stays_writable_when_one_replica_is_full_and_another_crashes():
     assert outcomes == ["written"]
 
 
+@pytest.mark.extended
 def test_space_of_replaced_files_is_reclaimed_when_disks_fill_up():
     saves = []
 

@@ -105,6 +105,7 @@ def test_file_data_never_passes_through_the_master() -> None:
     )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seed", range(5))
 def test_concurrent_appends_are_atomic_and_applied_once(seed: int) -> None:
     names = ("alice", "bob", "carol")

@@ -113,6 +113,7 @@ def test_a_restarted_master_keeps_its_metadata() -> None:
     assert reads(sim) == ["text"]
 
 
+@pytest.mark.extended
 def test_the_invariants_hold_under_random_faults() -> None:
     assert not sweep(SWEEP, range(15)).failures
 

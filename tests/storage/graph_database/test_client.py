@@ -138,6 +138,7 @@ def test_vertices_created_during_a_migration_are_not_lost(monkeypatch):
     assert VerticesOnTheirOwners(run(session)) is None
 
 
+@pytest.mark.extended
 def test_large_reads_are_paged_and_oversized_values_are_rejected():
     async def session(node, client, _):
         await client.set_servers(["n1"])

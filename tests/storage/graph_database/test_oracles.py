@@ -204,6 +204,7 @@ def test_every_case_of_the_subset_is_right_on_one_machine() -> None:
     assert list(wrong([case for case in QUERIES if set(case["needs"]) <= MUST])) == []
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_every_case_of_the_subset_that_has_a_graph_is_right_on_three_servers() -> None:
     cases = [

@@ -12,6 +12,7 @@ from lessons.storage.object_store.settings import MIB
 from lessons.storage.object_store.study.checks.scenarios import SWEEPS
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("storage_class", ["STANDARD", "REPLICATED"])
 def test_single_put_of_9_mib_is_read_back(new: Any, storage_class: str) -> None:
     store = new(max_body=9 * MIB)
@@ -22,6 +23,7 @@ def test_single_put_of_9_mib_is_read_back(new: Any, storage_class: str) -> None:
     assert store.error("put_object", "k", body=data + b"x") == "EntityTooLarge"
 
 
+@pytest.mark.extended
 def test_range_is_streamed_across_8_mib_parts(new: Any) -> None:
     store = new(max_body=8 * MIB)
     data = Random(1).randbytes(11 * MIB)
@@ -58,6 +60,7 @@ def test_sweep_recovers_when_creating_the_bucket_times_out() -> None:
     assert replay(SWEEPS["large_objects"], 127).finding is None
 
 
+@pytest.mark.extended
 def test_sweep_fails_if_every_copy_is_refused(monkeypatch: pytest.MonkeyPatch) -> None:
     request = ObjectClient.request
 

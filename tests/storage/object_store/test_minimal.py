@@ -78,6 +78,7 @@ def test_the_invariants_hold_under_random_faults() -> None:
     assert not sweep(SWEEP, range(10)).failures
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("design", ["overwrites in place", "no epoch check"])
 def test_the_sweep_finds_the_naive_designs(design: str) -> None:
     assert sweep(replace(SWEEP, parameters={"design": design}), range(15)).failures

@@ -216,6 +216,7 @@ def test_versions(s3: Any, bucket: str) -> None:
     assert read(s3, bucket, "draft") == b"2"
 
 
+@pytest.mark.long
 def test_a_multipart_upload_of_50_mb(s3: Any, bucket: str) -> None:
     data = Random(1).randbytes(50_000_000)
     s3.upload_fileobj(BytesIO(data), bucket, "large")

@@ -6,11 +6,12 @@ from lessons.minimal.search import IndexWriter, analyze, intersect, search
 from lessons.node import MemoryDisk
 from lessons.storage.search.study.experiments import indexed, ranking, zipf_texts
 from lessons.storage.search.study.minimal_checks import ForgetfulMerge, random_run
-from tests.effort import MINIMAL_SEEDS
+from tests.effort import FURTHER
 
-SEEDS = [range(30), pytest.param(range(30, MINIMAL_SEEDS), marks=pytest.mark.extended)]
+SEEDS = [range(30), pytest.param(range(30, 1000), marks=FURTHER)]
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seeds", SEEDS)
 def test_searches_agree_with_a_scan_and_a_fresh_index(seeds: range) -> None:
     assert [problem for seed in seeds if (problem := random_run(seed))] == []

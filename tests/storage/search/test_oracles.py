@@ -28,6 +28,7 @@ from lessons.storage.search.study.experiments import indexed, ranking, zipf_text
 from lessons.storage.search.study.real_systems import QUERIES, fts5, tantivy
 from lessons.storage.search.text.porter import stem
 from tests import oracles
+from tests.effort import one_in
 
 needs_cases = oracles.needs("search")
 
@@ -110,7 +111,7 @@ def test_stems_match_the_reference_implementation() -> None:
 
 @pytest.mark.extended
 @needs_cases
-@pytest.mark.parametrize("shards", [1, 5])
+@pytest.mark.parametrize("shards", one_in(2, [1, 5]))
 def test_cranfield_scores_before_and_after_merging(shards: int) -> None:
     before = [writer.searcher() for writer in writers(shards)]
     for writer in writers(shards):
@@ -125,6 +126,7 @@ def test_cranfield_scores_before_and_after_merging(shards: int) -> None:
             )
 
 
+@pytest.mark.long
 @pytest.mark.extended
 @needs_cases
 def test_cranfield_precision_factor_by_factor() -> None:

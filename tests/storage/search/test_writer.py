@@ -63,6 +63,7 @@ def test_a_version_is_never_used_twice_and_get_needs_no_refresh() -> None:
     assert IndexWriter(disk).index("a", FOX) == 4
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("history", [0, 2])
 def test_acknowledged_writes_survive_a_crash_at_any_point(history: int) -> None:
     writer = IndexWriter(

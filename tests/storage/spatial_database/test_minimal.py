@@ -10,6 +10,7 @@ from lessons.storage.spatial_database import SpatialTable, z_order
 from lessons.storage.spatial_database.study import figures, view
 from lessons.storage.spatial_database.study.checks import naive
 from lessons.storage.spatial_database.study.checks.random_inputs import MINIMAL_SWEEP
+from tests.effort import FURTHER
 
 
 def test_keys_are_those_of_the_full_package():
@@ -17,7 +18,8 @@ def test_keys_are_those_of_the_full_package():
         assert minimal.z_order(x, y, 3) == z_order(x, y, 3)
 
 
-@pytest.mark.parametrize("seeds", [25, pytest.param(500, marks=pytest.mark.extended)])
+@pytest.mark.extended
+@pytest.mark.parametrize("seeds", [25, pytest.param(500, marks=FURTHER)])
 def test_agrees_with_the_reference(seeds):
     assert sweep(MINIMAL_SWEEP, range(seeds)).holds
 

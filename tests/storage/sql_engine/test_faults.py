@@ -49,6 +49,7 @@ def nested(expression, seed, levels):
     return query
 
 
+@pytest.mark.extended
 def test_pushdown_through_nested_projections_is_not_exponential():
     database = Database(Engine(MemoryDisk()))
     query = f"SELECT x FROM ({nested('x + x', 1, 30)}) q WHERE x > 0"

@@ -19,8 +19,9 @@ from lessons.storage.sql_engine.study.minimal_checks import (
     random_cases,
     small_shop,
 )
+from tests.effort import FURTHER
 
-SEEDS = [100, pytest.param(1000, marks=pytest.mark.extended)]
+SEEDS = [100, pytest.param(1000, marks=FURTHER)]
 
 
 @pytest.mark.parametrize("seeds", SEEDS)

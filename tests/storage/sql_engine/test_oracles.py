@@ -11,6 +11,7 @@ import pytest
 from lessons.node import MemoryDisk
 from lessons.storage.sql_engine import RULES, Database, SqlError
 from lessons.storage.storage_engine import Engine
+from tests.effort import one_in
 from tests.oracles import files, needs
 
 pytestmark = needs("sql_engine")
@@ -78,7 +79,9 @@ def mismatch(db: Database, record: Record) -> str | None:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("indexed", [False, True], ids=["as_given", "all_indexed"])
+@pytest.mark.parametrize(
+    "indexed", one_in(2, [False, True]), ids=["as_given", "all_indexed"]
+)
 @pytest.mark.parametrize("rules", [RULES, ()], ids=["planned", "as_written"])
 def test_sqllogictest_files_pass(rules: tuple[object, ...], indexed: bool) -> None:
     problems = []

@@ -39,6 +39,7 @@ from lessons.storage.storage_engine import Engine
 from tests.storage.sql_engine.workload import INDEXES
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("seed", range(15))
 def test_random_queries_match_sqlite_with_any_indexes(
     seed: int,

@@ -42,6 +42,7 @@ def texts(result):
     return [" ".join(map(str, row)) for row in result.rows]
 
 
+@pytest.mark.extended
 @settings(max_examples=100, deadline=None, derandomize=True)
 @given(DECIMALS, DECIMALS)
 def test_decimal_keys_preserve_order_and_scale(a, b):

@@ -122,6 +122,7 @@ class RandomRun:
         assert LevelsOrdered(self.engine.tree.levels) is None
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("first", range(0, 40, 10))
 def test_engine_matches_a_dictionary(first: int) -> None:
     for seed in range(first, first + 10):

@@ -30,6 +30,7 @@ def test_only_the_correct_tree_survives_every_cut_of_the_lab(design: type) -> No
     assert survives == (design is DESIGNS[CORRECT])
 
 
+@pytest.mark.extended
 def test_more_compaction_costs_writes_and_saves_reads_and_space() -> None:
     writes, reads, space = zip(*map(measure_strategy, STRATEGIES), strict=True)
     assert list(writes) == sorted(writes)

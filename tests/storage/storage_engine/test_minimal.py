@@ -18,10 +18,12 @@ from lessons.storage.storage_engine.study.minimal_naive import (
     NoSyncAfterRename,
     NoSyncBeforeRename,
 )
+from tests.effort import FURTHER
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
-    "seeds", [range(10), pytest.param(range(10, 100), marks=pytest.mark.extended)]
+    "seeds", [range(10), pytest.param(range(10, 100), marks=FURTHER)]
 )
 def test_random_scripts_match_a_dictionary_and_survive_any_power_failure(
     seeds: range,

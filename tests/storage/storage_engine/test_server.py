@@ -110,6 +110,7 @@ def test_read_waits_until_its_value_is_durable() -> None:
     assert read.message.value == b"v" and read.time >= 0.005
 
 
+@pytest.mark.extended
 def test_sweep_injects_every_fault() -> None:
     transcript = "".join(writers(seed).run(until=1.2).transcript() for seed in range(8))
     for word in ("sync_failed", "is full", "writes: ", "slow_disk", "write_stall"):

@@ -14,8 +14,9 @@ from lessons.storage.time_series.study import minimal_checks
 from lessons.storage.time_series.study.checks.invariants import (
     UniqueSeriesKeys,
 )
+from tests.effort import FURTHER
 
-SEEDS = [range(40), pytest.param(range(40, 1000), marks=pytest.mark.extended)]
+SEEDS = [range(40), pytest.param(range(40, 1000), marks=FURTHER)]
 
 
 @pytest.mark.parametrize("edge", [0, 2**13, 2**16, 2**19])

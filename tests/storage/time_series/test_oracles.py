@@ -150,6 +150,7 @@ def over_three_servers(samples: list[Any], cases: list[Any]) -> list[Any]:
     return answers
 
 
+@pytest.mark.long
 @pytest.mark.extended
 def test_queries_over_three_servers() -> None:
     for samples, cases in worlds():

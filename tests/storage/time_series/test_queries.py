@@ -206,6 +206,7 @@ def test_patterns_mean_what_they_do_in_re2(
         assert fullmatch(each, matching) and not fullmatch(each, other)
 
 
+@pytest.mark.extended
 def test_pattern_matching_never_takes_exponential_time() -> None:
     assert fullmatch("((|){40}x)*", "")
     assert not fullmatch("(a*)*b", "a" * 1024)

@@ -216,6 +216,7 @@ def servers(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Servers]:
 MOMENTS = st.sampled_from([92.5, 2.5, 32.5, 62.5, 152.5, 422.5])
 
 
+@pytest.mark.long
 @generated(30)
 @example(
     ["clamp(vector(nan), Inf, nan)", "010", "timestamp(+g)", "rate(c[1s1m])"], 92.5

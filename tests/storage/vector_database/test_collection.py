@@ -44,6 +44,7 @@ def filled(count: int = 20, metric: str = "l2", dimension: int = 4) -> VectorCol
     return collection
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("metric", METRICS)
 def test_invariants_hold_during_writes_and_index_builds(metric: str) -> None:
     rng = Random(metric)
@@ -93,6 +94,7 @@ def test_invariants_hold_during_writes_and_index_builds(metric: str) -> None:
             )
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize("metric", METRICS)
 def test_every_index_reaches_its_recall_with_less_work(metric: str) -> None:
     rows, queries = held_out(clusters(410, 10, 8, spread=40), 10)

@@ -3,6 +3,8 @@
 from contextlib import suppress
 from random import Random
 
+import pytest
+
 from lessons.node import Client
 from lessons.partitioning.hash_ring import Member
 from lessons.partitioning.sharding import ShardConfigServer, initial_shard_map
@@ -16,6 +18,7 @@ from lessons.storage.vector_database import (
 )
 
 
+@pytest.mark.extended
 def test_hnsw_recall_stays_high_with_duplicate_vectors():
     rng = Random(1)
     vectors = [[rng.gauss(0, 1) for _ in range(16)] for _ in range(500)]

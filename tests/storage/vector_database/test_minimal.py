@@ -13,12 +13,13 @@ from lessons.storage.vector_database.study.experiments import (
     indexed,
 )
 from lessons.storage.vector_database.study.minimal_checks import MinimalIndex
-from tests.effort import MINIMAL_SEEDS
+from tests.effort import FURTHER
 
 
+@pytest.mark.extended
 @pytest.mark.parametrize(
     "seeds",
-    [range(30), pytest.param(range(30, MINIMAL_SEEDS), marks=pytest.mark.extended)],
+    [range(30), pytest.param(range(30, 1000), marks=FURTHER)],
 )
 def test_random_writes_and_filters_preserve_the_invariants(seeds: range) -> None:
     for seed in seeds:

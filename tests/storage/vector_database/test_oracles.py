@@ -16,6 +16,7 @@ from lessons.storage.vector_database import (
     merge_results,
 )
 from tests import oracles
+from tests.effort import one_in
 
 pytestmark = oracles.needs("vector_database")
 SCORES = {
@@ -54,7 +55,7 @@ def collections(metric: str, shards: int) -> list[VectorCollection]:
 
 
 @pytest.mark.extended
-@pytest.mark.parametrize("shards", [1, 4])
+@pytest.mark.parametrize("shards", one_in(2, [1, 4]))
 @pytest.mark.parametrize("key", [*SCORES, "l2_only_label"])
 def test_exact_search_matches_the_reference(key: str, shards: int) -> None:
     metric = key.partition("_")[0]

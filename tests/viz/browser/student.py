@@ -42,6 +42,13 @@ SELECT = f"""async (text) => {{
     notebook.activeCellIndex = index;
     await notebook.scrollToItem(index, "start");
 }}"""
+KEEP = f"""(texts) => {{
+    const notebook = {PANEL}.content.model.sharedModel;
+    for (let index = notebook.cells.length - 1; index >= 0; index--) {{
+        const source = notebook.getCell(index).source;
+        if (!texts.some((text) => source.includes(text))) notebook.deleteCell(index);
+    }}
+}}"""
 
 
 @contextmanager
@@ -113,6 +120,10 @@ class Student:
         """Go to the first cell whose source has this text."""
         self.page.evaluate(SELECT, text)
         return self.page.locator(".jp-Cell.jp-mod-active")
+
+    def keep_only(self, texts: Sequence[str]) -> None:
+        """Delete the cells whose source has none of these texts."""
+        self.page.evaluate(KEEP, list(texts))
 
     def edit(self, old: str, new: str) -> None:
         """Replace a text in the first cell that has it, and run that cell."""

@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING
 import pytest
 
 from tests.browser import artifacts
+from tests.effort import one_in
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open, keep, position, scrub
 
@@ -20,7 +21,7 @@ if TYPE_CHECKING:
 
 
 @pytest.mark.parametrize(
-    ("width", "theme"), [(1280, "light"), (768, "dark"), (360, "light")]
+    ("width", "theme"), one_in(2, [(1280, "light"), (768, "dark"), (360, "light")])
 )
 def test_the_player_fits_every_width(
     show: Open, page: Page, width: int, theme: str
@@ -153,7 +154,7 @@ def test_pictures_have_descriptive_aria_labels(show: Open, page: Page) -> None:
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])
-@pytest.mark.parametrize("width", [1280, 360])
+@pytest.mark.parametrize("width", one_in(2, [1280, 360]))
 def test_axe_finds_no_accessibility_violations(
     show: Open, page: Page, theme: str, width: int
 ) -> None:

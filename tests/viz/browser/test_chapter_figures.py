@@ -7,6 +7,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.effort import sampled
 from tests.source import SRC
 from tools.figures.outputs import collect
 from tools.figures.review import LAPTOP, PHONE, review
@@ -17,7 +18,7 @@ if TYPE_CHECKING:
 CHAPTERS = sorted("/".join(path.parts[-3:-1]) for path in SRC.glob("lessons/*/*/study"))
 
 
-@pytest.mark.parametrize("chapter", CHAPTERS)
+@pytest.mark.parametrize("chapter", sampled(CHAPTERS))
 def test_the_figures_are_legible(
     review_page: Page, chapter: str, tmp_path: Path
 ) -> None:

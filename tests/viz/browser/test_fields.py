@@ -6,6 +6,7 @@ from typing import TYPE_CHECKING, Any
 
 import pytest
 
+from tests.effort import one_in
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open, scrub
 
@@ -36,7 +37,7 @@ def test_the_table_omits_the_timer_that_the_cluster_draws(show: Open) -> None:
 
 
 @pytest.mark.parametrize("theme", ["light", "dark"])
-@pytest.mark.parametrize("width", [1280, 360])
+@pytest.mark.parametrize("width", one_in(2, [1280, 360]))
 def test_timers_captions_and_lists_fit_and_are_accessible(
     show: Open, page: Page, width: int, theme: str
 ) -> None:

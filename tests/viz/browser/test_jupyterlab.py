@@ -166,6 +166,7 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
         )
 
 
+@pytest.mark.long
 def test_a_lab_recovers_from_a_slow_start_and_an_endless_loop(
     page: Page, lab: str
 ) -> None:

@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.effort import one_in
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open, position, scrub, sentence, wait_frames
 
@@ -172,7 +173,7 @@ PRESENT = """() => {
 }"""  # noqa: E501
 
 
-@pytest.mark.parametrize("motion", ["no-preference", "reduce"])
+@pytest.mark.parametrize("motion", one_in(2, ["no-preference", "reduce"]))
 @pytest.mark.parametrize("width", [1280, 360])
 def test_the_current_event_stays_visible_during_fast_stepping(
     show: Open, page: Page, width: int, motion: str

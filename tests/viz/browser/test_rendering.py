@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 
 import pytest
 
+from tests.effort import one_in
 from tests.viz.browser import documents
 from tests.viz.browser.driving import Open, keep, position, scrub, sentence
 
@@ -274,7 +275,7 @@ def test_message_labels_do_not_overlap(show: Open, nodes: int) -> None:
 
 
 @pytest.mark.parametrize("width", [1280, 360])
-@pytest.mark.parametrize("nodes", [2, 3, 5, 9, 14, 24])
+@pytest.mark.parametrize("nodes", one_in(2, [2, 3, 5, 9, 14, 24]))
 def test_node_names_and_badges_fit_without_overlapping(
     show: Open, page: Page, nodes: int, width: int
 ) -> None:

@@ -1,7 +1,8 @@
-"""A student works through a whole chapter in JupyterLab, and comes back to it."""
+"""A student works through a chapter in JupyterLab, and comes back to it."""
 
 from __future__ import annotations
 
+import json
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -11,9 +12,10 @@ from playwright.sync_api import expect
 
 from make import LAB_OPTIONS
 from tests.browser import save_screenshot
+from tests.effort import one_in
 from tests.source import ROOT
 from tests.viz.browser.student import Student, jupyterlab
-from tools.notebooks.files import read, source_of
+from tools.notebooks.files import Notebook, read, source_of
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -22,13 +24,43 @@ pytest.importorskip("jupyterlab")
 
 RAFT = "notebooks/agreement/raft.ipynb"
 EDIT = "return not theirs < ours"
+#: The cells with these texts have each kind of output, and all that the student uses.
+EXCERPT = (
+    "players.lost_write()",
+    "figures.roles()",
+    "%load_ext",
+    "%%minimal raft RaftServer.is_up_to_date",
+    "import LAB",
+    "<summary>Answer",
+    "raft/README.md",
+    '"raft/electable"',
+    '"raft/read_index"',
+)
 PICTURES = "all => all.filter(it => it.naturalWidth).length"
 BLANK = """all => all
     .filter(it => !it.innerText.trim() && !it.querySelector("img, svg"))
     .map(it => it.outerHTML.slice(0, 200))"""
 
 
-def work_and_come_back(student: Student) -> None:
+@pytest.fixture(params=one_in(2, ["excerpt", "whole"]))
+def book(request: pytest.FixtureRequest) -> Notebook:
+    """The notebook as the student receives it."""
+    notebook = read(ROOT / RAFT)
+    if request.param == "excerpt":
+        notebook["cells"] = [
+            cell
+            for cell in notebook["cells"]
+            if any(text in source_of(cell) for text in EXCERPT)
+        ]
+        code = [cell for cell in notebook["cells"] if cell["cell_type"] == "code"]
+        for count, cell in enumerate(code, start=1):
+            for part in (cell, *cell["outputs"]):
+                if "execution_count" in part:
+                    part["execution_count"] = count
+    return notebook
+
+
+def work_and_come_back(student: Student, book: Notebook) -> None:
     """Check that the student's code, and the text of all exercises, survive."""
     student.command("notebook:run-all-cells")
     student.solve("raft/electable")
@@ -36,7 +68,8 @@ def work_and_come_back(student: Student) -> None:
     # A wrong answer, whose report comes with a player.
     student.edit("-> list[str] | None: ...", "-> list[str] | None: return []")
     exercises = student.exercises()
-    assert len(exercises) >= 15
+    tasks = sum('task("raft/' in source_of(cell) for cell in book["cells"])
+    assert len(exercises) >= 3 * tasks > 0  # A task, a report and a solution for each.
     student.come_back_twice()
     assert student.exercises() == exercises
     expect(student.cell(EDIT)).to_contain_text(EDIT)
@@ -46,14 +79,15 @@ def work_and_come_back(student: Student) -> None:
 
 
 def test_with_make_lab_everything_survives_and_only_the_work_differs(
-    page: Page, tmp_path: Path
+    page: Page, book: Notebook, tmp_path: Path
 ) -> None:
     with jupyterlab(tmp_path, LAB_OPTIONS) as address:
+        (tmp_path / RAFT).write_text(json.dumps(book), "utf8")
         student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
         pictures = student.outputs("img").count()
         answer = student.cell("<summary>Answer").locator("summary")
         expect(answer).to_have_css("list-style-type", "disclosure-closed")
-        work_and_come_back(student)
+        work_and_come_back(student, book)
         save_screenshot(page, "reopened-notebook.png")
         assert student.missing_outputs() == []
         assert student.outputs("img").evaluate_all(PICTURES) == pictures + 1
@@ -67,11 +101,12 @@ def test_with_make_lab_everything_survives_and_only_the_work_differs(
         link.click()
         page.get_by_text("In this project you build a Raft server").wait_for()
 
-    book, saved = read(ROOT / RAFT), read(tmp_path / RAFT)
+    saved = read(tmp_path / RAFT)
     assert saved["metadata"] == book["metadata"]
     changed = [source_of(cell) for cell in saved["cells"] if cell not in book["cells"]]
     assert len(changed) == 3, changed
-    assert (tmp_path / RAFT).stat().st_size < 1.2 * (ROOT / RAFT).stat().st_size
+    growth = len(json.dumps(saved)) - len(json.dumps(book))
+    assert growth < 0.2 * (ROOT / RAFT).stat().st_size
 
     exported, _ = HTMLExporter().from_filename(str(tmp_path / RAFT))
     page.goto("about:blank")
@@ -82,11 +117,12 @@ def test_with_make_lab_everything_survives_and_only_the_work_differs(
 
 
 def test_in_plain_jupyterlab_the_answers_tasks_and_results_survive(
-    page: Page, tmp_path: Path
+    page: Page, book: Notebook, tmp_path: Path
 ) -> None:
     with jupyterlab(tmp_path, ()) as address:
+        (tmp_path / RAFT).write_text(json.dumps(book), "utf8")
         student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
-        work_and_come_back(student)
+        work_and_come_back(student, book)
         save_screenshot(page, "reopened-in-plain-jupyterlab.png")
         assert student.missing_outputs(), "book/install.md says that players are lost"
         student.run_lab()

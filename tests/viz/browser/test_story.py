@@ -8,6 +8,7 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
+from tests.effort import one_in
 from tests.viz.browser.driving import Open, position, wait_frames
 from tools.notebooks.files import all_notebooks, read, source_of, text_of
 
@@ -93,6 +94,7 @@ def test_a_caption_stays_while_next_animates_the_events_in_between(
     assert caption(page) != first
 
 
+@pytest.mark.long
 def test_a_long_run_plays_in_twenty_seconds_and_rests_on_its_captions(
     show: Open, page: Page
 ) -> None:
@@ -132,7 +134,7 @@ MOVING = """figures => figures.filter(figure => {
 }).map(figure => figure.id)"""
 
 
-@pytest.mark.parametrize("width", [1366, 390])
+@pytest.mark.parametrize("width", one_in(2, [1366, 390]))
 def test_no_control_of_an_opening_moves(show: Open, page: Page, width: int) -> None:
     page.set_viewport_size({"width": width, "height": 800})
     page.emulate_media(reduced_motion="reduce")

@@ -28,6 +28,7 @@ from lessons.check import counterexample_for
 from lessons.cli import main
 from lessons.real import Missing
 from lessons.real.tla.tlc import JAVA
+from tests.effort import one_in
 from tests.extras import without
 
 Change = Callable[[Step], Step]
@@ -44,7 +45,7 @@ def java() -> None:
 # Runs of Raft
 
 
-@pytest.mark.parametrize(("size", "seeds"), [(3, 8), (5, 2)])
+@pytest.mark.parametrize(("size", "seeds"), one_in(2, [(3, 8), (5, 2)]))
 def test_runs_with_faults_restarts_and_snapshots_are_accepted(
     size: int, seeds: int, capsys: pytest.CaptureFixture[str]
 ) -> None:
@@ -180,6 +181,7 @@ def runs() -> Iterator[list[Step]]:
     return (run for run in found if any(step.action == "ask" for step in run))
 
 
+@pytest.mark.long
 def test_every_tampering_is_found_where_it_is() -> None:
     cases = {}
     for name, (where, change) in TAMPERED.items():
@@ -256,9 +258,10 @@ def test_a_model_that_is_not_there_is_refused() -> None:
         visit("all")
 
 
+@pytest.mark.long
 @pytest.mark.parametrize(
     "name",
-    ["elections", pytest.param("replication", marks=pytest.mark.long), "snapshots"],
+    ["elections", "replication", "snapshots"],
 )
 def test_every_invariant_holds_in_the_larger_models(name: str) -> None:
     assert main(["tla", "model", name]) == 0
