@@ -43,6 +43,7 @@ def test_needs_package():
 """
 FAILING_ONCE = """
 import pytest
+from hypothesis import given, strategies as st
 tries = []
 
 @pytest.fixture(scope="module")
@@ -54,6 +55,8 @@ def attempt(name):
 
 def test_busy(browser): attempt("busy")
 def test_broken(browser): assert False
+@given(st.none())
+def test_generated(browser, value): assert False
 def test_race(): attempt("race")
 """
 CELL = 'import os\nprint("42" if os.environ["INSTALLED"] else "etcd is missing: ...")'
@@ -122,6 +125,7 @@ def test_only_a_browser_test_is_retried_and_it_is_named(project: Path) -> None:
         ("PASSED", "test_busy"),
         ("RERUN", "test_broken"),
         ("FAILED", "test_broken"),
+        ("FAILED", "test_generated"),
         ("FAILED", "test_race"),
     }
 

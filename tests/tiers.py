@@ -17,7 +17,6 @@ from pathlib import Path
 from typing import Any
 
 import pytest
-from hypothesis import is_hypothesis_test
 
 from lessons.real import Missing
 from tests.browser import chromium_path
@@ -109,7 +108,7 @@ class Tiers:
                 item.add_marker("extended")
             # A browser can time out on a busy machine. Any other failure may be a rare
             # counterexample, which a retry would hide.
-            is_generated = is_hypothesis_test(getattr(item, "obj", None))
+            is_generated = hasattr(getattr(item, "obj", None), "hypothesis")
             if can_retry and BROWSER_FIXTURES & fixtures and not is_generated:
                 item.add_marker(pytest.mark.flaky(reruns=1))
             (selected if self._is_selected(item) else others).append(item)
