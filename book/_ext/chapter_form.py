@@ -4,6 +4,7 @@
 - An exercise and its cells are put in one box.
 - A quotation that begins with a bold title, such as an algorithm, is put in a box.
 - A ``%%minimal`` cell is shown as a listing with a caption.
+- The paragraph above a cell tagged ``edit-test`` names the button that runs that cell.
 - A lab extends into the margin.
 - A short formula, or a number with its unit, stays on one line.
 - A link to the glossary is resolved, and carries the first sentence of the definition.
@@ -62,6 +63,8 @@ def shape(app: Sphinx, doctree: nodes.document) -> None:
             element["classes"].append("lesson-box")
         elif is_cell(element) and code_of(element).startswith(MAGIC):
             caption_listing(element)
+        elif is_cell(element) and "tag_edit-test" in element["classes"]:
+            name_the_button(element)
         elif is_cell(element) and 'class="lesson-lab"' in element.astext():
             element["classes"].append("full-width")
 
@@ -141,6 +144,17 @@ def caption_listing(cell: nodes.Element) -> None:
         caption += f" \N{MIDDLE DOT} class {owner}, continued"
     html = f'<p class="lesson-place" data-magic="{escape(magic)}">{escape(caption)}</p>'
     block.parent.insert(0, raw(html))
+
+
+def name_the_button(cell: nodes.Element) -> None:
+    """Replace a notebook's instruction to run a cell, which the stylesheet hides."""
+    instruction = cell.parent[cell.parent.index(cell) - 1]
+    if isinstance(instruction, nodes.paragraph):
+        instruction[:] = [
+            nodes.Text("To test an idea of your own, edit any listing, and press "),
+            nodes.emphasis(text="Test my edit"),
+            nodes.Text(" below it."),
+        ]
 
 
 def has_bold_title(quote: nodes.block_quote) -> bool:

@@ -6,6 +6,7 @@ The algorithms:
 - ``foundations``, ``partitioning``, ``replication``, ``agreement``, ``storage``,
   ``dataflow``, ``operations``, ``capstone``: the full implementations, with one package
   per chapter. Its ``study`` subpackage has the scenarios, naive designs and figures.
+- ``cases``: the case studies, each of which compares several designs.
 
 Writing, running and checking a protocol:
 
@@ -15,6 +16,7 @@ Writing, running and checking a protocol:
 - ``check``: invariants, consistency checkers, sweeps and exhaustive exploration.
 - ``net``, ``chaos``: the same nodes as processes, and fault injection for them.
 - ``serve``: standard wire protocols in front of a cluster.
+- ``dashboard``: a web page that shows a running cluster, and injects faults.
 - ``cli``: the ``lessons`` command.
 
 The book itself:

@@ -1,9 +1,10 @@
-"""A ``Watched…`` class only observes, and does so under a reader's subclass too."""
+"""An observer only observes, and does so in front of a reader's design too."""
 
 from __future__ import annotations
 
 import sys
 from collections.abc import Callable
+from functools import wraps
 from types import FunctionType
 from typing import Any
 
@@ -11,14 +12,18 @@ import pytest
 
 from lessons.agreement.paxos.study.checks.workload import WatchedAcceptor
 from lessons.chapters import chapters, declaration, is_listing
+from lessons.check import variant, with_mixin
 from lessons.check.sweeps.case import Case
-from lessons.minimal.paxos import Accept, Vote
-from lessons.minimal.quorums import Replica, Store, Versioned
-from lessons.node import Client, Node
-from lessons.replication.quorums.study.minimal_scenarios import WatchedReplica
+from lessons.minimal.paxos import Accept, Acceptor, Vote
+from lessons.minimal.quorums import RegisterClient, Replica, Store, Versioned
+from lessons.node import Client, Node, ProtocolUsageError
+from lessons.replication.quorums.study.minimal_scenarios import (
+    WatchedClient,
+    WatchedReplica,
+)
 from lessons.sim import DiskModel, Simulation
 from lessons.sim.disk import SimDisk
-from lessons.sim.observers import SET_UP
+from lessons.sim.observers import SET_UP, is_observer
 from lessons.trace import Sent, Trace
 from tests.effort import sampled
 
@@ -32,11 +37,11 @@ each_chapter = pytest.mark.parametrize("chapter", sampled(chapters(), SAMPLE))
 
 
 def wrapped(kind: type) -> dict[str, Any]:
-    """Return the listing's methods that only ``Watched…`` classes override."""
+    """Return the listing's methods that only observers override."""
     found = {}
     for name in set(dir(kind)) - set(SET_UP):
         owners = [each for each in kind.__mro__ if name in vars(each)]
-        others = [each for each in owners if not each.__name__.startswith("Watched")]
+        others = [each for each in owners if not is_observer(each)]
         is_wrapped = others and others[0] is not owners[0]
         if is_wrapped and is_listing(others[0].__module__):
             found[name] = vars(others[0])[name]
@@ -63,10 +68,14 @@ def runs(
             if not checked:
                 sim.set_invariants([])
             bases = [base for kind in sim.kinds.values() for base in kind.__mro__]
-            if any(base.__name__.startswith("Watched") for base in bases):
+            if any(map(is_observer, bases)):
                 sim.run(sweeps[name].until)
                 finished.append(sim)
     return finished
+
+
+def is_plain(kind: type) -> bool:
+    return not any(".study." in base.__module__ for base in kind.__mro__)
 
 
 def same(kind: type) -> type:
@@ -74,9 +83,15 @@ def same(kind: type) -> type:
 
 
 @each_chapter
-def test_a_subclass_that_replaces_the_handlers_is_still_observed(chapter: str) -> None:
+def test_a_design_that_replaces_the_handlers_is_still_observed(chapter: str) -> None:
     def readers(kind: type) -> type:
-        return type(kind.__name__, (kind,), wrapped(kind))
+        plain = next(
+            k for k in kind.__mro__ if is_listing(k.__module__) and is_plain(k)
+        )
+        methods = {
+            name: getattr(plain, name) for name in wrapped(kind) if hasattr(plain, name)
+        }
+        return with_mixin(type(kind.__name__, (plain,), methods), kind)
 
     usual, own = runs(chapter, same, True), runs(chapter, readers, True)
     for one, other in zip(usual, own, strict=True):
@@ -120,9 +135,10 @@ def test_no_observer_writes_to_a_disk(
         change(disk, *args)
 
     monkeypatch.setattr(SimDisk, "change", traced)
-    runs(chapter, same, False)
+    kinds = [kind for sim in runs(chapter, same, False) for kind in sim.kinds.values()]
+    observers = {k.__name__ for kind in kinds for k in kind.__mro__ if is_observer(k)}
     commands = {name for name in writers if ".ask_" in name}  # These inject faults.
-    assert not {name for name in writers - commands if name.startswith("Watched")}
+    assert not observers & {name.partition(".")[0] for name in writers - commands}
 
 
 @pytest.mark.parametrize(
@@ -132,7 +148,7 @@ def test_no_observer_writes_to_a_disk(
 def test_a_vote_stays_on_record_if_it_was_announced_or_stored(
     syncs: bool, fate: str, is_recorded: bool
 ) -> None:
-    class Mine(WatchedAcceptor):
+    class Mine(Acceptor):
         def save(self, promised: int, vote: Vote | None) -> None:
             self.disk.put("votes", "the reader's own key")
             self.disk.put("state", (promised, vote))
@@ -140,7 +156,7 @@ def test_a_vote_stays_on_record_if_it_was_announced_or_stored(
                 self.disk.sync()
 
     sim = Simulation(0, disk=DiskModel(sync=10.0, keep=float(fate == "kept")))
-    sim.add("a1", Mine, learners=["alice"])
+    sim.add("a1", with_mixin(Mine, WatchedAcceptor), learners=["alice"])
     sim.add("alice", Client)
     sim.run(0)
     sim.node("alice").send("a1", Accept(1, "tea"))
@@ -149,31 +165,92 @@ def test_a_vote_stays_on_record_if_it_was_announced_or_stored(
     assert sim.state["a1"].votes == ((Vote(1, "tea"),) if is_recorded else ())
 
 
-def test_each_way_of_calling_the_parent_runs_every_version_once() -> None:
-    calls = []
+def logged(handler: Any) -> Any:
+    return wraps(handler)(lambda *arguments: handler(*arguments))
 
-    class Replaces(WatchedReplica):
-        def on_store(self, sender: str, request: Store) -> None:
-            calls.append("replaces")
-            Replica.on_store(self, sender, request)
 
-    class Extends(Replaces):
-        def on_store(self, sender: str, request: Store) -> None:
-            calls.append("extends")
+def designs(base: Any) -> list[type[Node]]:
+    """Return correct replicas, which reach their parent's handler in various ways."""
+
+    class Extends(base):
+        def on_store(self, sender: str, request: Store, verbose: bool = False) -> None:
             super().on_store(sender, request)
 
-    class ByName(WatchedReplica):
-        def on_store(self, sender: str, request: Store) -> None:
-            calls.append("by name")
-            WatchedReplica.on_store(self, sender, request)
+    class ByName(base):
+        def on_store(self, *arguments: Any) -> None:
+            base.on_store(self, *arguments)
 
+    class WithHelper(base):
+        def on_store(self, client: str, store: Store) -> None:
+            self.store_now(client, store)
+
+        def store_now(self, sender: str, request: Store) -> None:
+            super().on_store(sender, request)
+
+    class Decorated(Extends):
+        @logged
+        def on_store(self, sender: str, request: Store) -> None:
+            super().on_store(sender, request)
+
+    return [Extends, ByName, WithHelper, Decorated]
+
+
+@pytest.mark.parametrize("design", designs(Replica))
+def test_a_design_behind_its_observer_is_ordinary_python(design: type[Node]) -> None:
     item = Versioned(1, "alice", "tea")
-    for kind in (Extends, ByName):
-        sim = Simulation(0)
-        sim.add("r1", kind)
-        sim.add("alice", Client)
-        sim.run(0)
-        sim.node("alice").send("r1", Store(item))
-        sim.run()
-        assert sim.state["r1"].item == item
-    assert calls == ["extends", "replaces", "by name"]
+    kind = with_mixin(design, WatchedReplica)
+    sim = Simulation(0)
+    sim.add("r1", kind)
+    sim.add("alice", Client)
+    sim.run(0)
+    sim.node("alice").send("r1", Store(item))
+    sim.run()
+    assert sim.state["r1"].item == item
+    assert type(sim.node("r1")) is kind and not is_observer(kind)
+
+
+@pytest.mark.parametrize("design", designs(WatchedReplica))
+def test_a_design_before_its_observer_is_refused(design: type[Node]) -> None:
+    name = design.__name__
+    advice = rf"`class {name}\(Replica\):`.*`with_mixin\({name}, WatchedReplica\)`"
+    sim = Simulation(0)
+    for kind in (design, with_mixin(design, WatchedReplica)):
+        with pytest.raises(ProtocolUsageError, match=advice):
+            sim.add("r1", kind)
+    with pytest.raises(ProtocolUsageError, match=advice):
+        sim.add_from("r1", design)
+    with pytest.raises(ProtocolUsageError, match="hides WatchedReplica"):
+        sim.add("r1", variant(WatchedReplica, on_store=vars(design)["on_store"]))
+    assert not sim.kinds
+
+
+async def asynchronous(*arguments: Any) -> None:
+    pass
+
+
+@pytest.mark.parametrize(
+    ("name", "method", "need"),
+    [
+        ("on_store", asynchronous, "be a plain `def`"),
+        ("on_store", logged(asynchronous), "be a plain `def`"),
+        ("start", asynchronous, "be a plain `def`"),
+        ("on_store", lambda self, request: None, "self, sender, request"),
+        ("on_store", lambda self, sender, request, *, more: None, "accept the"),
+    ],
+)
+def test_a_method_that_its_observer_cannot_call_is_refused(
+    name: str, method: Any, need: str
+) -> None:
+    mine = type("Mine", (Replica,), {name: method})
+    with pytest.raises(ProtocolUsageError, match=f"calls Mine.{name}, .*{need}"):
+        Simulation(0).add("r1", with_mixin(mine, WatchedReplica))
+
+
+def test_a_coroutine_may_be_decorated_but_not_become_a_plain_method() -> None:
+    def add(read: Any) -> None:
+        kind = with_mixin(variant(RegisterClient, read=read), WatchedClient)
+        Simulation(0).add("alice", kind, replicas=["r1"], r=1, w=1)
+
+    add(logged(asynchronous))
+    with pytest.raises(ProtocolUsageError, match="must be an `async def`"):
+        add(lambda self: None)

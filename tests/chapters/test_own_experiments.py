@@ -82,7 +82,7 @@ def adapted(chapter: str, changes: dict[str, str]) -> dict[str, Any]:
         ("consistency_models", "(WatchedClient", "(SessionClient"),
         ("clocks", "(WatchedChat", "(ChatNode"),
         ("merkle_trees", "(WatchedReplica", "(Replica"),
-        ("sketches", "(WatchedAggregator", "(Aggregator"),
+        ("sketches", ", WatchedAggregator)", ", Aggregator)"),
         ("system_models", "(WatchedBroadcast, ", "("),
     ],
 )
@@ -161,8 +161,10 @@ def test_a_client_that_hides_its_acknowledgements_is_refused(chapter: str) -> No
 
 
 def overriding(method: str) -> dict[str, str]:
-    """Return the change that gives an experiment's client a method of its own."""
-    return {"(WatchedClient):": f"(WatchedClient):\n    {method}"}
+    """Return the change that gives the cache's client a method of its own."""
+    design = f"class Design(CacheAsideClient):\n    {method}\n"
+    heading = "class Shopper(WatchedClient"
+    return {heading: f"{design}{heading}, Design"}
 
 
 NO_DELETE = "async def write(self, k, v): await self.call('database', Update(k, v))"
@@ -187,6 +189,20 @@ def test_an_experiment_with_a_mistake_violates_its_invariant(
     chapter: str, changes: dict[str, str], violated: str
 ) -> None:
     assert adapted(chapter, changes)["trace"].violation.invariant == violated
+
+
+def test_a_client_that_overrides_a_recorded_method_is_told_how_to_divide_it() -> None:
+    advice = r"`class Design\(CacheAsideClient\):`.*Shopper\(WatchedClient, Design\)"
+    with pytest.raises(ProtocolUsageError, match=advice):
+        adapted("cache", {"(WatchedClient):": f"(WatchedClient):\n    {NO_DELETE}"})
+
+
+def test_a_wrong_design_cannot_escape_its_invariant_by_its_signature() -> None:
+    wrong = {", WatchedAggregator):": ",):"}
+    optional = adapted("sketches", {**wrong, "report):": "report, verbose=False):"})
+    assert optional["trace"].violation.invariant == "MergeEqualsUnion"
+    with pytest.raises(ProtocolUsageError, match="must be a plain `def`"):
+        adapted("sketches", {**wrong, "def on_report": "async def on_report"})
 
 
 def test_paxos_counts_the_votes_of_acceptors_with_any_names() -> None:

@@ -5,6 +5,7 @@ from __future__ import annotations
 import json
 import re
 from dataclasses import replace
+from html import unescape
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -13,6 +14,8 @@ import pytest
 from lessons.check import PropertyCheck, counterexample_for, variant
 from lessons.classroom import wrong_designs
 from lessons.classroom.differences import design_diff, line_diff
+from lessons.classroom.sections import Edit
+from lessons.classroom.suggested_edits import SuggestedEdits
 from lessons.minimal import quorums as minimal
 from lessons.minimal.quorums import Replica
 from lessons.replication.quorums import QuorumNode
@@ -30,13 +33,13 @@ CHAPTERS = chapter_notebooks()
 def test_only_the_code_that_differs_is_marked() -> None:
     lines = design_diff(UnsyncedReplica, Replica).splitlines()
     marked = [line for line in lines if line.startswith(("+", "-"))]
-    assert marked[1:] == ["+    self.disk.sync()"]  # After its comment.
+    assert marked[1:] == ["-    self.disk.sync()"]  # After its comment.
 
 
 def test_settings_and_replaced_components_are_compared() -> None:
     correct = variant(Replica, limit=2)
-    assert design_diff(variant(correct, limit=1), correct) == "-limit = 1\n+limit = 2"
-    assert "-    reachable = filter(" in design_diff(SloppyQuorum, QuorumNode)
+    assert design_diff(variant(correct, limit=1), correct) == "-limit = 2\n+limit = 1"
+    assert "+    reachable = filter(" in design_diff(SloppyQuorum, QuorumNode)
 
 
 class ForgetfulReplica(Replica):
@@ -56,15 +59,15 @@ class DeafAndForgetfulReplica(ForgetfulReplica, DeafReplica):
 
 def test_a_wrong_method_that_super_calls_is_compared_too() -> None:
     lines = design_diff(DeafAndForgetfulReplica, Replica).splitlines()
-    assert {"-    self.start()", "-    del request"} <= set(lines)
+    assert {"+    self.start()", "+    del request"} <= set(lines)
     assert " # Here, super() is DeafReplica:" in lines
-    assert any(line.startswith("+") for line in lines)
+    assert any(line.startswith("-") for line in lines)
 
 
 def test_a_wrapper_is_followed_by_the_correct_method_that_it_wraps() -> None:
     changes = design_diff(ForgetfulReplica, Replica)
     wrapper, wrapped = changes.split(" # Here, super() is the correct code:\n")
-    assert "-    self.start()" in wrapper
+    assert "+    self.start()" in wrapper
     assert wrapped.startswith(" def on_store(")
     assert not any(line.startswith(("+", "-")) for line in wrapped.splitlines())
 
@@ -83,8 +86,17 @@ def test_wrapping_a_statement_is_no_difference(wrapped: str) -> None:
 
 def test_the_caption_mentions_only_the_signs_that_occur() -> None:
     html = wrong_designs([replace(UNSYNCED, naive=ForgetfulReplica)]).html()
-    assert "ForgetfulReplica, adds to the correct one" in html
-    assert "UnsyncedReplica, omits from the correct" in wrong_designs([UNSYNCED]).html()
+    assert "+ what the wrong design, ForgetfulReplica, adds to the book" in html
+    omits = "− the book's code, which the wrong design, UnsyncedReplica, omits"
+    assert omits in unescape(wrong_designs([UNSYNCED]).html())
+
+
+def test_a_suggested_edit_has_the_same_signs_and_says_so() -> None:
+    edit = Edit("Replica.on_store", "self.disk.sync()", "pass")
+    edits = SuggestedEdits("replication/quorums", edit, edit)
+    assert re.search(r"(?m)^- +self.disk.sync\(\)\n\+ +pass", edits.text())
+    for shown in (edits.text(), edits.body()):
+        assert shown.count("− the book's code; + the edit") == 2
 
 
 def test_a_property_shows_its_failing_input_as_text() -> None:

@@ -19,6 +19,10 @@ from lessons.check.sweeps.registry import offers
 from tools.detection.designs import designs
 from tools.detection.measure import Budget, measure
 
+LEGEND = """\
+Not run: none of the chapter's sweeps executes that design's code.
+Ignored: that check failed too, but is not a listed symptom of the design's mistake."""
+
 
 def run_chapter(chapter: str, budget: Budget, fresh: bool) -> list[Detection]:
     """Measure and record a chapter's designs, and print those that are missed."""
@@ -82,6 +86,7 @@ def main(arguments: list[str]) -> None:
             chapter, Budget(options.seeds, options.seconds), options.fresh
         )
     print(f"In total: {summary(results)}")
+    print(LEGEND)
 
 
 if __name__ == "__main__":

@@ -7,14 +7,13 @@ from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache, wraps
-from importlib import import_module
-from inspect import getattr_static, getmembers, isclass, isfunction, signature
+from inspect import getattr_static, isclass, isfunction, signature
 from pathlib import Path
 from typing import Any
 
 import yaml
 
-from lessons.chapters import chapters_with_module, declaration
+from lessons.chapters import declaration
 from lessons.check import Sweep
 from lessons.check.detection import Detection, design_key
 
@@ -59,18 +58,12 @@ class Design:
 
 
 def designs(chapter: str) -> dict[str, Design]:
-    """Return the designs of a chapter's counterexamples and ``minimal_naive``."""
+    """Return the designs of a chapter's counterexamples."""
     pairs = {}
     symptoms = defaultdict(set)
     for each in declaration(chapter, "checks.counterexamples", "COUNTEREXAMPLES"):
         pairs[design_key(each.naive)] = (each.naive, each.correct)
         symptoms[design_key(each.naive)].add(each.invariant)
-    if chapter in chapters_with_module("minimal_naive"):
-        name = f"lessons.{chapter.replace('/', '.')}.study.minimal_naive"
-        for _, naive in getmembers(import_module(name), isclass):
-            base = naive.__bases__[0]
-            if naive.__module__ == name and ".minimal." in base.__module__:
-                pairs.setdefault(design_key(naive), (naive, base))
     for key, names in further_symptoms().get(chapter, {}).items():
         symptoms[key].update(names)
     return {

@@ -182,7 +182,6 @@ dataflow/machine_learning:
   naive.SameShuffleEveryEpoch: [epochs_are_different_permutations]
   naive.StopsOnEmptyShard: [finishes_eventually]
 dataflow/message_queue:
-  minimal_naive.CommitsFirst: [AtLeastOnce]
   minimal_naive.TruncatesToWatermark: [InSyncReplicasAreComplete]
   minimal_naive.UncleanElection: [InSyncReplicasAreComplete]
   naive.ReadsPastHighWatermark: [CommittedOffsetsAreValid]

@@ -159,9 +159,9 @@ def with_mixin(kind: type[K], mixin: type) -> type[K]:
     """Return a subclass of ``kind`` that has the same name and includes ``mixin``.
 
     Use it to add instrumentation to any version of a node. The mixin comes first in the
-    method resolution order.
+    method resolution order, unless ``kind`` already includes it.
     """
-    return variant(kind, mixins=[mixin])
+    return variant(kind, mixins=[] if issubclass(kind, mixin) else [mixin])
 
 
 def counterexample_for(

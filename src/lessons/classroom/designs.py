@@ -99,13 +99,13 @@ class WrongDesigns:
 def _legend(design: Counterexample, changes: str) -> str:
     """Explain the signs that occur in a design's difference."""
     wrong = f"the wrong design, {design.naive.__name__}"
-    correct = "the correct one"  # The page may never show its exact class.
+    correct = "your code" if edited_modules() else "the book's code"
     signs = {line[:1] for line in changes.splitlines()}
-    if "+" not in signs:
-        return f"− code that {wrong}, adds to {correct}"
     if "-" not in signs:
-        return f"+ code that {wrong}, omits from {correct}"
-    return f"− {wrong}; + {correct}"
+        return f"+ what {wrong}, adds to {correct}"
+    if "+" not in signs:
+        return f"− {correct}, which {wrong}, omits"
+    return f"− {correct}; + {wrong}"
 
 
 def _summary(design: Counterexample, failure: Failure | None) -> str:

@@ -5,24 +5,26 @@ from __future__ import annotations
 import difflib
 import inspect
 import re
-import sys
 from collections.abc import Iterator
 from itertools import takewhile
 from typing import Any
 
 from lessons.chapters import is_listing
 from lessons.classroom.source import listing
+from lessons.sim.observers import SET_UP, is_observer
 
 #: Attributes that only affect how a run is recorded, or that Python sets by itself.
 IGNORED = re.compile(r"watched|_abc_impl|__\w+__")
 PLAIN = (bool, int, float, str, tuple, type(None))
-#: A wrong design extends these to add its own fields, so their code explains nothing.
-SETUP_METHODS = ("__init__", "start")
 MISSING = object()
 
 
-def line_diff(before: str, after: str) -> str:
-    """Return two listings as one, marking removed code with - and added code with +."""
+def line_diff(before: str, after: str, *, reverse: bool = False) -> str:
+    """Return two listings as one, marking removed code with - and added code with +.
+
+    Unchanged code has the layout and comments of ``after``, even if ``reverse`` asks
+    for the changes that lead back to ``before``.
+    """
     layouts = {_unwrapped(statement): statement for statement in _statements(after)}
     rewrapped = (layouts.get(_unwrapped(each), each) for each in _statements(before))
     old = "\n".join(rewrapped).splitlines()
@@ -34,6 +36,8 @@ def line_diff(before: str, after: str) -> str:
         added = new[new_start:new_end]
         is_code = any(line.strip()[:1] not in ("", "#") for line in removed + added)
         if change != "equal" and is_code:
+            if reverse:
+                removed, added = added, removed
             lines += ["-" + line for line in removed] + ["+" + line for line in added]
         else:
             lines += [" " + line for line in added]
@@ -80,7 +84,7 @@ def _unwrapped(statement: str) -> str:
 
 
 def design_diff(wrong: Any, correct: Any) -> str:
-    """Return the changes from a wrong class or function (-) to the correct one (+).
+    """Return the changes from the correct class or function (-) to a wrong one (+).
 
     For classes, only the members that differ are shown. A component that the wrong
     design replaces with a subclass is compared too.
@@ -93,7 +97,7 @@ def _changes(wrong: Any, correct: Any, seen: set[Any]) -> Iterator[str]:
         return
     seen.add(wrong)
     if not (inspect.isclass(wrong) and inspect.isclass(correct)):
-        yield line_diff(_source("", wrong), _source("", correct))
+        yield line_diff(_source("", wrong), _source("", correct), reverse=True)
         return
     for name in _member_names(wrong, correct):
         ours = inspect.getattr_static(wrong, name, MISSING)
@@ -105,7 +109,7 @@ def _changes(wrong: Any, correct: Any, seen: set[Any]) -> Iterator[str]:
         elif f"super().{name}(" in before and issubclass(wrong, correct):
             yield from _overrides(name, wrong, correct)
         elif before != after:
-            yield line_diff(before, after)
+            yield line_diff(before, after, reverse=True)
         for helper in _helpers(before, wrong, correct):
             yield from _changes(helper, getattr(helper, "__base__", MISSING), seen)
 
@@ -114,21 +118,21 @@ def _overrides(name: str, wrong: type, correct: type) -> Iterator[str]:
     """Follow ``super()`` calls until they reach or replace the correct method."""
     owners = [kind for kind in wrong.__mro__ if name in vars(kind)]
     for depth, owner in enumerate(owners):
-        if owner.__name__.startswith("Watched"):
+        if is_observer(owner):
             continue
         source = _source(name, vars(owner)[name])
         if owner in correct.__mro__:
             is_on_page = is_listing(owner.__module__)
-            if is_on_page and name not in SETUP_METHODS:
+            if is_on_page and name not in SET_UP:  # Those would explain nothing.
                 context = line_diff(source, source)
                 yield f" # Here, super() is the correct code:\n{context}"
             return
         heading = f" # Here, super() is {owner.__name__}:\n" if depth else ""
         if f"super().{name}(" not in source:
             replaced = _source(name, inspect.getattr_static(correct, name, MISSING))
-            yield heading + line_diff(source, replaced)
+            yield heading + line_diff(source, replaced, reverse=True)
             return
-        yield heading + line_diff(source, "")
+        yield heading + line_diff("", source)
 
 
 def _member_names(wrong: type, correct: type) -> list[str]:
@@ -138,7 +142,7 @@ def _member_names(wrong: type, correct: type) -> list[str]:
     return [
         name
         for owner in owners
-        if not owner.__name__.startswith("Watched")
+        if not is_observer(owner)
         for name in vars(owner)
         if name != "__annotate_func__"  # Python 3.14 generates it from the whole class.
     ]
@@ -148,7 +152,7 @@ def _helpers(source: str, wrong: type, correct: type) -> Iterator[Any]:
     """Yield the definitions beside a wrong design that this source refers to."""
     if wrong.__module__ == correct.__module__:
         return
-    names = vars(sys.modules[wrong.__module__])
+    names = vars(inspect.getmodule(wrong))
     for word in re.findall(r"(?<![.\w])\w+", source):
         found = names.get(word)
         is_definition = inspect.isclass(found) or inspect.isfunction(found)

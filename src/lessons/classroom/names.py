@@ -8,17 +8,19 @@ from __future__ import annotations
 
 import ast
 import re
-import sys
 from collections.abc import Iterator, Mapping
 from dataclasses import dataclass
 from functools import lru_cache
+from importlib import import_module
 from inspect import CO_VARARGS
 from pathlib import Path
 from types import FunctionType
+from typing import Any
 
 from lessons.chapters import declaration, listing_module
-from lessons.classroom.editing import versions
+from lessons.classroom.editing import is_edited, versions
 from lessons.classroom.sections import every_name, names_bound_by
+from lessons.sim.observers import is_observer
 
 PACKAGES = Path(__file__).parents[2]
 CHECKS = ("checks.scenarios", "checks.counterexamples")
@@ -71,7 +73,7 @@ def name_conflicts(chapter: str, only_checks: bool = False) -> NameConflicts:
     renamed = {name for name in lost if _is_used(name, text, original)}
     clashing: set[str] = set()
     reshaped: set[str] = set()
-    for kind, observer in _observers(chapter, study, only_checks):
+    for kind, observer in _extensions(chapter, study):
         taken = _members(study[observer.__module__]).get(observer.__name__, set())
         clashing |= taken & _new_members(kind, original, edited)
         reshaped |= {name for name in taken if _takes_fewer(observer, kind, name)}
@@ -96,29 +98,41 @@ def _study(chapter: str, only_checks: bool) -> dict[str, str]:
     if not only_checks:
         return sources
     used = [f"lessons.{chapter.replace('/', '.')}.study.{name}" for name in CHECKS]
-    for name in used:
+    for name in used:  # The list grows with the imports of each module.
         for module, names in IMPORT.findall(sources.get(name, "")):
             inner = (f"{module}.{each}" for each in re.findall(r"\w+", names))
             used += ({module, *inner} & sources.keys()) - set(used)
     return {name: text for name, text in sources.items() if name in used}
 
 
-def _observers(
-    chapter: str, study: Mapping[str, str], only_checks: bool
-) -> Iterator[tuple[type, type]]:
-    """Yield each class of the listing with each class of the study that extends it."""
-    before, after = map(_members, versions(chapter))
-    listing = vars(sys.modules[listing_module(chapter)])
-    wrong = []
-    if only_checks:
+def wrong_definitions(chapter: str) -> set[Any]:
+    """Return the classes and functions of a chapter's declared wrong designs."""
+    try:
         cases = declaration(chapter, "checks.counterexamples", "COUNTEREXAMPLES") or ()
-        wrong = [case.naive for case in cases if case.naive is not case.correct]
+    except Exception:
+        if not is_edited(chapter):
+            raise
+        return set()  # The edit has removed something that they need.
+    found = set()
+    for case in cases:
+        wrong = getattr(case.naive, "__mro__", [case.naive])
+        found |= set(wrong) - set(getattr(case.correct, "__mro__", [case.correct]))
+    study = f"lessons.{chapter.replace('/', '.')}.study."
+    ours = {each for each in found if each.__module__.startswith(study)}
+    return {each for each in ours if not is_observer(each)}
+
+
+def _extensions(chapter: str, study: Mapping[str, str]) -> Iterator[tuple[type, type]]:
+    """Yield each class of the listing with each observer or workload built on it."""
+    before, after = map(_members, versions(chapter))
+    listing = vars(import_module(listing_module(chapter)))
+    wrong = wrong_definitions(chapter)
     for name in before.keys() & after.keys() & listing.keys():
         kinds = [listing[name]]
-        for kind in kinds:
+        for kind in kinds:  # The list grows until it has every descendant.
             kinds += [each for each in type.__subclasses__(kind) if each not in wrong]
-        for base in {base for kind in kinds for base in kind.__mro__}:
-            if base.__module__ in study and not base.__module__.endswith("naive"):
+        for base in {base for kind in kinds for base in kind.__mro__} - wrong:
+            if base.__module__ in study:
                 yield listing[name], base
 
 

@@ -19,6 +19,8 @@ from lessons.viz.markdown_html import code
 from lessons.viz.player import Player
 from lessons.viz.player_data import PlayerData
 
+LEGEND = "− the book's code; + the edit"
+
 
 @dataclass(frozen=True, repr=False)
 class SuggestedEdits(Displayable):
@@ -61,7 +63,7 @@ class SuggestedEdits(Displayable):
     def text(self) -> str:
         """Return both diffs as plain text."""
         return "\n\n".join(
-            f"{letter}. In {edit.definition}:\n{self._diff(edit)}"
+            f"{letter}. In {edit.definition} ({LEGEND}):\n{self._diff(edit)}"
             for letter, edit in self.by_letter.items()
         )
 
@@ -70,7 +72,7 @@ class SuggestedEdits(Displayable):
         parts = []
         for letter, edit in self.by_letter.items():
             caption = f"<b>Edit {letter}</b>, in {code(f'`{edit.definition}`')}"
-            frame = framed(caption, highlight(self._diff(edit), "diff"))
+            frame = framed(f"{caption}: {LEGEND}", highlight(self._diff(edit), "diff"))
             parts.append(f'<div data-suggested="{letter}">{frame}</div>')
         return f'<div class="lesson-suggested">{"".join(parts)}</div>'
 

@@ -3,10 +3,13 @@
 from __future__ import annotations
 
 from collections.abc import Iterator, Mapping
+from inspect import isclass, isfunction
 from typing import TYPE_CHECKING, Any, NamedTuple
 
 from lessons.classroom.editing import is_edited
+from lessons.classroom.names import wrong_definitions
 from lessons.lab.fields import Choice
+from lessons.sim.observers import is_observer
 
 if TYPE_CHECKING:
     from lessons.lab.lab import BaseLab
@@ -131,31 +134,42 @@ def by_class(lab: BaseLab) -> dict[str, dict[str, Any]]:
     found: dict[str, dict[str, Any]] = {}
     numbered = list(enumerate(lab.challenges, start=1))
     for name, field in _choices(lab).items():
-        usual = set(_names_in(field.value(lab.defaults[name])))
+        usual = _names_in(field.value(lab.defaults[name]))
         for option in field.options:
             wanted = {name: option}
             numbers = [n for n, each in numbered if has(each.parameters, wanted)]
             entry = {"parameters": wanted, "challenge": max(numbers, default=0)}
-            for each in sorted(set(_names_in(field.value(option))) - usual):
+            for each in sorted(_names_in(field.value(option)) - usual):
                 found.setdefault(each, entry)
     return found
 
 
-def _names_in(value: object) -> Iterator[str]:
-    """Yield the names of the classes and functions of which a design consists."""
-    if isinstance(value, type):
-        # A lab may derive its own class from the design, in order to observe it.
-        for base in value.__mro__[:-1]:
-            if base is value or "naive" in base.__module__:
-                yield base.__name__
-            if "naive" in base.__module__:
-                return
-    elif isinstance(value, Mapping):
-        yield from _names_in(tuple(value.values()))
-    elif isinstance(value, tuple | list):
-        for item in value:
-            yield from _names_in(item)
-    elif name := getattr(value, "__name__", None):
-        yield name
+def definitions(lab: BaseLab) -> set[Any]:
+    """Return the code of a chapter's wrong designs, and of its lab's alternatives."""
+    wrong = wrong_definitions(chapter_of(lab.name))
+    offered = set()
+    for field in _choices(lab).values():
+        usual = [it for it in field.options if lab.design_label(it) == CORRECT_LABEL]
+        parts = set(_parts([field.value(it) for it in field.options]))
+        offered |= parts - set(_parts([field.value(it) for it in usual]))
+    # Other base classes are workloads, but one that extends a wrong design is wrong.
+    bases = {base for kind in filter(isclass, offered) for base in kind.__mro__}
+    wrong |= {base for base in bases if wrong.intersection(base.__mro__)}
+    return {each for each in wrong | offered if not is_observer(each)}
+
+
+def _names_in(design: object) -> set[str]:
+    return {part.__name__ for part in _parts(design)}
+
+
+def _parts(design: object) -> Iterator[Any]:
+    """Yield the classes and functions of which a design consists."""
+    if isclass(design) or isfunction(design):
+        yield design
+    elif isinstance(design, Mapping):
+        yield from _parts(tuple(design.values()))
+    elif isinstance(design, tuple | list):
+        for item in design:
+            yield from _parts(item)
     else:
-        yield from _names_in(getattr(value, "__dict__", {}))
+        yield from _parts(getattr(design, "__dict__", {}))

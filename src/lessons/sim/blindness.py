@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Collection, Iterable, Iterator
 
 from lessons.chapters import chapters, declaration, is_listing
 from lessons.node import Node
+from lessons.sim.observers import is_observer
 from lessons.sim.state import NotChecked, Query
 
 
@@ -55,7 +55,7 @@ def remedy(query: Query, kinds: Collection[type[Node]], module: str) -> str:
         return ""  # A full package's cluster comes with invariants for every workload.
     declaration(chapter, "checks.scenarios", "SWEEPS")  # This imports the classes.
     plain |= {base for k in plain for base in k.__mro__ if is_listing(base.__module__)}
-    found = [k for k in _classes(package + in_study) if _base(k) in plain]
+    found = [k for base in plain for k in _extensions(base, package + in_study)]
     best = min((k for k in found if matches(query, k)), key=_rank, default=None)
     if best is None:
         return ""
@@ -64,10 +64,10 @@ def remedy(query: Query, kinds: Collection[type[Node]], module: str) -> str:
     return f"use {best.__name__} from {best.__module__}, or a subclass of it"
 
 
-def _rank(kind: type) -> tuple[bool, bool, int, str]:
-    name = kind.__name__
-    usual = f"Watched{_base(kind).__name__}"
-    return name != usual, not name.startswith("Watched"), len(kind.__mro__), name
+def _rank(kind: type[Node]) -> tuple[bool, int, int, str]:
+    """Prefer the observer that shows the most, and then the simplest class."""
+    shown = len(kind.watched) if is_observer(kind) else 0
+    return not is_observer(kind), -shown, len(kind.__mro__), kind.__name__
 
 
 def _is_study(kind: type) -> bool:
@@ -80,9 +80,10 @@ def _base(kind: type) -> type:
     return next(base for base in ours if not _is_study(base))
 
 
-def _classes(prefix: str) -> Iterator[type[Node]]:
-    for name, module in list(sys.modules.items()):
-        if name.startswith(prefix):
-            for value in vars(module).values():
-                if isinstance(value, type) and issubclass(value, Node):
-                    yield value
+def _extensions(base: type, package: str) -> Iterator[type[Node]]:
+    """Yield the classes of node that a package derives from ``base``."""
+    for kind in type.__subclasses__(base):
+        if kind.__module__.startswith(package) and issubclass(kind, Node):
+            if _base(kind) is _base(base):
+                yield kind
+            yield from _extensions(kind, package)

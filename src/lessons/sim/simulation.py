@@ -25,7 +25,7 @@ from lessons.sim.machine import Machine
 from lessons.sim.missed_faults import is_aimed_by_reader, report_miss
 from lessons.sim.nemesis import Nemesis
 from lessons.sim.network import Link, Network
-from lessons.sim.observers import still_observed
+from lessons.sim.observers import check_observed
 from lessons.sim.operation import TIMEOUT, complete
 from lessons.sim.state import NotChecked, State
 from lessons.sim.world import World
@@ -112,11 +112,11 @@ class Simulation:
             ValueError: If a name is empty, already in use or not a string.
             TypeError: If ``kind`` is not a subclass of ``Node``, or the parameters do
                 not match its constructor.
+            ProtocolUsageError: If a method of ``kind`` would escape its observer.
         """
         if not (isinstance(kind, type) and issubclass(kind, Node)):
             raise TypeError(f"kind is {kind!r}: it must be a subclass of Node")
         _check_parameters(kind, parameters)
-        kind = still_observed(kind)
         wanted = (
             list(names)
             if isinstance(names, Iterable) and not isinstance(names, str)
@@ -151,6 +151,7 @@ class Simulation:
             taken.add(name)
 
     def _add(self, name: str, kind: type[Node], factory: Callable[[], Node]) -> None:
+        check_observed(kind)
         for listing in edited_modules():
             for base in kind.__mro__:
                 _check_observer(base, listing)

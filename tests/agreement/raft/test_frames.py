@@ -43,5 +43,5 @@ def test_the_largest_batch_fits_in_a_frame() -> None:
 
 
 def test_a_command_of_the_store_is_never_too_long_for_raft() -> None:
-    time = 100  # characters that the leader adds
-    assert json_size('"' * (MAX_TEXT_LENGTH + time)) <= FULL.max_batch_bytes
+    overhead = 100  # characters that the leader adds
+    assert json_size('"' * (MAX_TEXT_LENGTH + overhead)) <= FULL.max_batch_bytes

@@ -55,6 +55,7 @@ def test_each_way_to_add_capacity_has_a_weakness(seed: int) -> None:
 def test_the_recommendations(seed: int) -> None:
     tuned = nearby("On arrivals, tuned", seed)
     assert tuned.failed_share < 0.015 and tuned.cost <= 528 / 3
+    assert nearby("Autoscale, tuned", seed).failed_share < tuned.failed_share + 0.005
     assert nearby("Shed load", seed, patience=7200, minutes=80).failed == 0
 
 

@@ -2,7 +2,8 @@
 
 import pytest
 
-from lessons.minimal.crdts import Gossip, ORSet
+from lessons.check import with_mixin
+from lessons.minimal.crdts import Gossip, ORSet, Replica
 from lessons.node import DiskFull
 from lessons.replication.crdts.study.checks.observation import Phone
 from lessons.replication.crdts.study.checks.provenance import UnknownUpdates
@@ -57,11 +58,12 @@ def test_an_update_that_does_not_fit_on_the_disk_is_not_counted():
 
 
 def test_a_postponed_merge_counts_once_it_is_made():
-    class Postpones(Phone):
+    class Postpones(Replica):
         def on_gossip(self, sender, gossip):
             self.after(10, self.update, gossip.state.merge)
 
-    sim = run(Postpones, "1 alice add milk; 2 alice send bob; 3 alice add tea")
+    kind = with_mixin(Postpones, Phone)
+    sim = run(kind, "1 alice add milk; 2 alice send bob; 3 alice add tea")
     assert sim.state["bob"].seen == {}
     sim.run(20)
     assert sim.state["bob"].seen == {"alice": 1}

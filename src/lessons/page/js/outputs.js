@@ -29,7 +29,8 @@ function shown(output, alt) {
   const data = output.data;
   if (data["text/html"]) {
     const box = html("div", { class: "output text_html" });
-    box.innerHTML = data["text/html"]; // made by the reader's own cell; scripts in it do not run
+    // Script elements do not run, but handlers such as onerror do, so Python must escape any text in this.
+    box.innerHTML = data["text/html"];
     return box;
   }
   const kind = Object.keys(PICTURES).find((each) => data[each]);

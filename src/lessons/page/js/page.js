@@ -185,7 +185,8 @@ export class Page {
 
   /** Run a cell with the code that it needs. `goOn` moves to the next cell whose code is shown. */
   async runOne(cell, goOn = false) {
-    const next = this.cells.slice(cell.number).find((each) => each.editor || !each.input.closest("details.hide"));
+    const later = this.cells.slice(cell.number).filter((each) => !each.element.matches(".tag_edit-test"));
+    const next = later.find((each) => each.editor || !each.input.closest("details.hide"));
     if (goOn && next && !cell.exercise && !cell.placeholder) this.openOne(next);
     const listings = this.listings.cells.filter((each) => !cell.magic || each.number <= cell.number);
     const broken = await this.applyBefore(cell, listings, cell);

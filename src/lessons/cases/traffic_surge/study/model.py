@@ -61,6 +61,9 @@ ALL_DESIGNS = DESIGNS | {
     "On arrivals": lambda it: designs.ScalingOnArrivals(
         it.patience, it.target, it.startup
     ),
+    "Autoscale, tuned": lambda it: designs.Autoscaling(
+        it.patience, target=30, startup=15
+    ),
     "On arrivals, tuned": lambda it: designs.ScalingOnArrivals(
         it.patience, target=30, startup=15
     ),

@@ -45,7 +45,12 @@ QUESTION_3 = Quiz(
 
 EDITS = SuggestedEdits(
     "replication/crdts",
-    Edit("ORSet.add", "{entry}", "(set() if element in self.value else {entry})"),
+    Edit(
+        "ORSet.add",
+        "return ORSet(self.entries | {entry}",
+        "added = set() if element in self.value else {entry}\n"
+        "        return ORSet(self.entries | added",
+    ),
     Edit("ORSet.add", "self.entries", "self.remove(element).entries"),
     view=VIEW,
 )

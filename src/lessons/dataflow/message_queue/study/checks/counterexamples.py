@@ -44,6 +44,13 @@ def hole(kind: type[AppendOnlyTable]) -> Simulation:
     return sim
 
 
+def unfinished_batch(kind: type[minimal.Consumer]) -> Simulation:
+    """Carol crashes in the middle of a batch, and Alice then sends another record."""
+    sim = minimal_scenarios.consumer_crash(kind)
+    sim.apply(script("0.8 alice send D"))
+    return sim
+
+
 def scripted_run(
     kind: type[Broker],
     plan: str,
@@ -195,6 +202,18 @@ SHOWN = (
 )
 COUNTEREXAMPLES = (
     *SHOWN,
+    Counterexample(
+        "commits an offset before processing",
+        minimal_naive.CommitsFirst,
+        minimal.Consumer,
+        "AtLeastOnce",
+        SimulationCheck(
+            unfinished_batch, until=2.0, final_checks=minimal_scenarios.AtLeastOnce
+        ),
+        "Carol commits the offset after C, and crashes while she works on B. After her "
+        "restart, she continues with D.",
+        "Kafka's design documentation",
+    ),
     Counterexample(
         "event numbers from a sequence",
         SequenceTable,
