@@ -191,6 +191,9 @@ def test_display_code_and_deeper_sections_are_folded_and_an_exercise_is_one_box(
             laptop.locator(folded).count() > 0
             and laptop.locator(f"{folded}:visible").count() == 0
         ), folded
+    edits = laptop.locator("#which-edit-is-safe").inner_text()
+    assert "Edit A" in edits and "press Test my edit" in edits
+    assert not re.search("EDITS|No listing|this cell", edits)
     box = laptop.locator(".lesson-exercise").first
     box.locator("summary").first.click()
     for part in ("minutes", 'check("raft/', "Hint"):

@@ -58,6 +58,9 @@ def listing_sweeps(chapter: str) -> dict[str, Any]:
 @pytest.mark.parametrize("chapter", CHAPTERS)
 def test_without_an_edit_the_cell_says_what_to_do(chapter: str) -> None:
     assert "Change a line" in repr(run_the_cell(chapter))
+    cells = read(ROOT / "notebooks" / f"{chapter}.ipynb")["cells"]
+    (hidden_on_site,) = [cell for cell in cells if "edit-test" in tags_of(cell)]
+    assert "check_edit(" in source_of(hidden_on_site)
 
 
 @pytest.mark.extended

@@ -57,7 +57,7 @@ MISTAKES = {
         ("modulo_owner", "len(nodes)", "1", "balanced"),
         ("Ring.add_node", "= 160", "= 1", "balanced"),
         ("Ring.add_node", "#{number}", "#{number}#{weight}", "monotone"),
-        ("Ring.remove_node", "token.node != node", "True", "history_independent"),
+        ("Ring.remove_node", "token.node != node", "True", "deterministic"),
     ],
     "partitioning/sharding": [
         ("find_shard", "s.start <=", "s.start <", "FullCoverage"),

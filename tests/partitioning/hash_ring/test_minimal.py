@@ -8,11 +8,13 @@ import pytest
 
 from lessons.minimal.hash_ring import Ring, Token, stable_hash
 from lessons.partitioning.hash_ring import blake
-from lessons.partitioning.hash_ring.study.minimal_checks import (
-    MinimalPlacement,
+from lessons.partitioning.hash_ring.study.checks.small_rings import (
     exact_transfers,
     random_tokens,
     ring_of,
+)
+from lessons.partitioning.hash_ring.study.minimal_checks import (
+    MinimalPlacement,
     violations,
 )
 from tests.effort import FURTHER

@@ -9,7 +9,7 @@ from types import FunctionType
 from typing import Any
 
 from lessons.check import input_sweep, invariant
-from lessons.minimal.hash_ring import Ring, modulo_owner, stable_hash, transfers
+from lessons.minimal.hash_ring import Ring, modulo_owner, stable_hash
 from lessons.partitioning.hash_ring.hashing import Key, bytes_of
 from lessons.partitioning.hash_ring.placement import Member, Placement
 from lessons.partitioning.hash_ring.study.checks import invariants
@@ -53,7 +53,6 @@ class MinimalPlacement(Placement):
 
 Build = Callable[[list[Member]], Placement]
 KEYS = [f"user:{number}" for number in range(1000)]
-POSITIONS = range(20)  # So few that tokens often collide.
 
 
 def random_members(rng: Random) -> list[Member]:
@@ -128,80 +127,5 @@ def violations(build: Build, seed: int) -> list[str]:
     return [found for check in PROPERTIES for found in check(Random(seed), build)]
 
 
-def random_tokens(rng: Random) -> list[tuple[int, str]]:
-    """Return the positions and nodes of a few tokens."""
-    nodes = rng.choices(("A", "B", "C", "E2"), k=rng.randint(1, 6))  # E2 is not E.
-    return [(rng.choice(POSITIONS), node) for node in nodes]
-
-
-def ring_of(tokens: Iterable[tuple[int, str]]) -> Ring:
-    """Add tokens to an empty ring, in this order."""
-    ring = Ring()
-    for position, node in tokens:
-        ring.add_token(position, node)
-        ring.owner(KEYS[0])  # If the ring caches its answers, they must not go stale.
-    return ring
-
-
-@invariant("Lookups depend only on the tokens, and not on earlier joins and leaves.")
-def history_independent(rng: Random) -> Iterator[str]:
-    """Compare two clients, of which only one has seen node E come and go."""
-    tokens = random_tokens(rng)
-    history = [*((at, "E") for at in rng.sample(POSITIONS, 2)), *reversed(tokens)]
-    one, other = ring_of(tokens), ring_of(history)
-    other.remove_node("E")
-    if (mine := one.owner(KEYS[0])) != (theirs := other.owner(KEYS[0])):
-        yield (
-            f"{KEYS[0]!r} is on {mine} after adding {tokens}, but on {theirs} after "
-            f"adding {history} and removing E"
-        )
-    count = len({node for _, node in tokens})
-    for at in POSITIONS:
-        first, second = (ring.preference_list(at, count) for ring in (one, other))
-        if first != second:
-            yield (
-                f"position {at} is on {first} after adding {tokens}, but on {second} "
-                f"after adding {history} and removing E"
-            )
-
-
-@invariant("A preference list has the requested number of nodes, including the owner.")
-def complete_replicas(rng: Random) -> Iterator[str]:
-    """Try every replication factor that a small ring allows."""
-    tokens = sorted(random_tokens(rng))
-    ring = ring_of(tokens)
-    nodes = {node for _, node in tokens}
-    at = rng.choice(POSITIONS)
-    owner = ring.owner_at(at)
-    for count in range(1, len(nodes) + 1):
-        found = ring.preference_list(at, count)
-        if len(found) != count or len(nodes & set(found)) < count or owner not in found:
-            yield (
-                f"with the tokens {tokens}, position {at} belongs to {owner}, and "
-                f"preference_list({at}, {count}) returns {found}"
-            )
-
-
-@invariant("A transfer plan moves exactly the positions whose owner changes.")
-def exact_transfers(rng: Random) -> Iterator[str]:
-    """Follow the plan between two small rings, position by position."""
-    old, new = sorted(random_tokens(rng)), sorted(random_tokens(rng))
-    before, after = ring_of(old), ring_of(new)
-    planned = {}
-    size = len(POSITIONS)
-    for move in transfers(before, after):
-        for offset in range((move.end - move.start) % size or size):
-            planned[(move.end - offset) % size] = f"from {move.source} to {move.target}"
-    for at in POSITIONS:
-        source, target = before.owner_at(at), after.owner_at(at)
-        needed = f"from {source} to {target}" if source != target else "nowhere"
-        if (found := planned.get(at, "nowhere")) != needed:
-            yield (
-                f"when the tokens {old} become {new}, position {at} should move "
-                f"{needed}, but the plan moves it {found}"
-            )
-
-
 PROPERTIES = (deterministic, monotone, balanced, distinct_replicas)
 CLUSTER_SWEEP = input_sweep(*PROPERTIES)
-TOKEN_SWEEP = input_sweep(history_independent, exact_transfers, complete_replicas)

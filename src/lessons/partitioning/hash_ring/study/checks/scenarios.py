@@ -11,6 +11,7 @@ from lessons.node import Client, Node, message
 from lessons.partitioning.hash_ring.jump_hash import Modulo
 from lessons.partitioning.hash_ring.placement import Placement
 from lessons.partitioning.hash_ring.study import minimal_checks
+from lessons.partitioning.hash_ring.study.checks import small_rings
 from lessons.sim import Simulation, State
 
 
@@ -169,6 +170,6 @@ def cache_run(
 #: The sweeps that ``lessons sweep partitioning/hash_ring`` runs.
 SWEEPS = {
     "minimal": minimal_checks.CLUSTER_SWEEP,
-    "minimal_tokens": minimal_checks.TOKEN_SWEEP,
+    "minimal_tokens": small_rings.TOKEN_SWEEP,
 }
 LISTING_SWEEPS = {"minimal": 50, "minimal_tokens": 500}
