@@ -11,6 +11,7 @@ untrusted input cannot cause an arbitrary module to be imported.
 
 from __future__ import annotations
 
+from difflib import get_close_matches
 from functools import cache
 from importlib import import_module
 from pkgutil import iter_modules
@@ -94,6 +95,17 @@ def full_name(chapter: str) -> str | None:
     return next(
         (name for name in names if chapter in (name, name.partition("/")[2])), None
     )
+
+
+def suggestion(chapter: str) -> str:
+    """Return the end of an error message about a misspelt chapter, or "".
+
+    >>> suggestion("rafft")
+    '. Did you mean raft?'
+    """
+    slugs = [name.partition("/")[2] for name in chapters()]
+    close = get_close_matches(chapter.rpartition("/")[2], slugs, 1, cutoff=0.75)
+    return f". Did you mean {close[0]}?" if close and not full_name(chapter) else ""
 
 
 def listing_module(chapter: str) -> str:

@@ -20,7 +20,7 @@ from typing import Any, Concatenate, Generic, ParamSpec, Self, TypeVar, cast
 
 from lessons.net import Cluster, find
 from lessons.net.client import MakeClient, plain_client
-from lessons.node import Node, check_seconds
+from lessons.node import Node, check_seconds, plain_number
 from lessons.sim import Link, RunIsOver, Simulation
 from lessons.sim.operation import TIMEOUT
 
@@ -96,6 +96,7 @@ class SimulatedCluster(Generic[N]):
 
     def sleep(self, seconds: float) -> None:
         """Let virtual time pass. Raise RunIsOver if an invariant is violated."""
+        seconds = plain_number(seconds)
         check_seconds("seconds", seconds)
         self.sim.run(self.sim.now + seconds)
         if self.sim.violation:
@@ -112,6 +113,7 @@ class SimulatedCluster(Generic[N]):
         Raises:
             LookupError: If there is not exactly one within ``timeout`` virtual seconds.
         """
+        timeout = plain_number(timeout)
         check_seconds("timeout", timeout)
         deadline = self.sim.now + timeout
         while self.sim.now < deadline:

@@ -388,6 +388,13 @@ def test_the_replay_command_uses_the_name_of_a_declared_scenario() -> None:
     )
 
 
+def test_a_run_that_has_grown_is_explained() -> None:
+    small = shrunk("VolatileDeduplication")
+    grown = replace(small, before=small.after, after=small.before)
+    assert "can add events" in grown.sentence
+    assert "can add events" not in small.sentence
+
+
 def test_a_shrunk_failure_renders_as_text_and_html() -> None:
     small = shrunk("VolatileDeduplication")
     assert repr(small) == f"{small.sentence}\n{small.line}"

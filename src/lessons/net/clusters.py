@@ -113,7 +113,7 @@ def full_name(chapter: str) -> str:
         raise UnknownCluster(
             f"{chapter} declares no cluster; the chapters that do are "
             f"{', '.join(chapters_with_cluster())}. For a cluster of your own, "
-            "write module:NAME"
+            f"write module:NAME{chapters.suggestion(chapter)}"
         )
     return name
 

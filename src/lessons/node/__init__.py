@@ -95,6 +95,7 @@ from lessons.node.validation import (
     check_seconds,
     check_text,
     check_tuple,
+    plain_number,
     require,
 )
 
@@ -162,6 +163,7 @@ __all__ = [
     "encoded_size",
     "first_page",
     "message",
+    "plain_number",
     "read_pages",
     "recorded",
     "render",

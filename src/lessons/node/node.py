@@ -12,7 +12,7 @@ from typing import Any, ClassVar
 from lessons.node.errors import DiskFailed, ProtocolUsageError, TimedOut
 from lessons.node.host import Disk, Host, Timer
 from lessons.node.role_report import RoleReport
-from lessons.node.tasks import Future, Task
+from lessons.node.tasks import AWAITED_OUTSIDE, Future, Task
 from lessons.node.validation import SMALLEST_POSITIVE, seconds
 
 #: The members of a node that hosts and libraries use.
@@ -202,10 +202,12 @@ class Node:
         Raises:
             BadDelay: If ``delay`` is negative or not a finite number.
         """
-        if type(delay) is float and 0.0 <= delay < inf:
+        if not (type(delay) is float and 0.0 <= delay < inf):
+            delay = seconds("the delay of sleep()", delay)
+        try:
             yield delay
-        else:
-            yield seconds("the delay of sleep()", delay)
+        except RuntimeError:
+            raise ProtocolUsageError(AWAITED_OUTSIDE) from None
 
     async def call(self, to: str, message: Any, timeout: float | None = None) -> Any:
         """Send a request once and wait for its reply.

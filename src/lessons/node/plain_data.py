@@ -17,6 +17,7 @@ from operator import is_
 from typing import Any, cast
 
 from lessons.node.message import CONSTANT, is_message, message_fields
+from lessons.node.validation import conversion_advice
 
 Json = None | bool | int | float | str | list["Json"] | dict[str, "Json"]
 
@@ -57,7 +58,10 @@ def deep_copy(value: Any) -> Any:
         return type(value)(
             **{name: deep_copy(item) for name, item in message_fields(value).items()}
         )
-    raise TypeError(f"{value!r} of type {type(value).__name__} is not plain data")
+    raise TypeError(
+        f"{value!r} of type {type(value).__name__} is not plain data"
+        f"{conversion_advice(value)}"
+    )
 
 
 def strict_equal(one: Any, other: Any) -> bool:

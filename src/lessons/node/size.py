@@ -10,6 +10,7 @@ from typing import Any
 
 from lessons.node.errors import MessageTooLarge
 from lessons.node.message import field_names
+from lessons.node.validation import conversion_advice
 
 #: Bytes in an encoded message: a frame of 4 MiB, less room for its envelope.
 MAX_MESSAGE_SIZE = 4 * 1024 * 1024 - 128
@@ -70,4 +71,7 @@ def _size_of_other(value: object) -> int:
         return encoded_size(str(value))
     if isinstance(value, Collection):
         return _TAG + len(value) + sum(map(encoded_size, value))
-    raise TypeError(f"{value!r} of type {type(value).__name__} is not plain data")
+    raise TypeError(
+        f"{value!r} of type {type(value).__name__} is not plain data"
+        f"{conversion_advice(value)}"
+    )

@@ -17,6 +17,14 @@ from lessons.node.errors import Cancelled, ProtocolUsageError
 
 T = TypeVar("T")
 
+#: A host throws only ``Cancelled`` into a waiting task. A RuntimeError comes from
+#: asyncio, which runs a cell's ``await`` and rejects the object that we yield.
+AWAITED_OUTSIDE = (
+    "only a node's own tasks can await its operations. In a cell, leave out `await` "
+    "and write cluster.run(cluster.node.put(...)), or sim.complete(name, operation). "
+    "A request that this call has already sent may still take effect"
+)
+
 
 class Future(Generic[T]):
     """A result that is set once and that tasks can await.
@@ -78,7 +86,10 @@ class Future(Generic[T]):
 
     def __await__(self) -> Generator[Any, None, T]:
         if not self.done:
-            yield self
+            try:
+                yield self
+            except RuntimeError:
+                raise ProtocolUsageError(AWAITED_OUTSIDE) from None
         return self.result()
 
 

@@ -3,16 +3,46 @@
 from __future__ import annotations
 
 import re
+from enum import Enum
 from math import ulp
+from numbers import Integral, Rational, Real
 from sys import float_info
-from typing import Any
+from typing import Any, TypeVar, cast
 
 from lessons.node.errors import BadDelay
+
+T = TypeVar("T")
 
 #: The largest finite float and the smallest positive float.
 LARGEST = float_info.max
 SMALLEST_POSITIVE = ulp(0.0)
 _SURROGATE = re.compile(r"[\ud800-\udfff]")
+
+
+def plain_number(value: T) -> T:
+    """Convert a number such as NumPy's to an int or float, and leave all else alone.
+
+    NumPy's integers overflow, and none of its numbers can be sent or stored.
+    """
+    if type(value) in (int, float, str, bool) or isinstance(value, Enum):
+        return value
+    if isinstance(value, Integral):
+        return cast(T, int(value))
+    if isinstance(value, Real) and not isinstance(value, Rational):
+        return cast(T, float(value))
+    return value
+
+
+def convert_numbers(frozen: object, *names: str) -> None:
+    """Apply ``plain_number`` to fields of a frozen dataclass that is being built."""
+    for name in names:
+        object.__setattr__(frozen, name, plain_number(getattr(frozen, name)))
+
+
+def conversion_advice(value: object) -> str:
+    """Return the end of an error message about a number such as NumPy's, or ""."""
+    plain = plain_number(value)
+    return "" if plain is value else f". Convert it with {type(plain).__name__}(...)"
 
 
 def in_range(value: Any, minimum: float, maximum: float) -> bool:
@@ -37,7 +67,8 @@ def require(
 ) -> None:
     """Raise ``error`` unless ``fits`` is true, naming the argument and the rule."""
     if not fits:
-        raise error(f"{what} is {_quote(value)}: it must be {rule}")
+        advice = conversion_advice(value)
+        raise error(f"{what} is {_quote(value)}: it must be {rule}{advice}")
 
 
 def _quote(value: object) -> str:
@@ -73,7 +104,7 @@ def check_seconds(
             rule = f"{lower} and at most {maximum:g} seconds"
         elif maximum == LARGEST:
             rule += ", and finite"
-        raise error(f"{name} is {_quote(value)}: it must be {rule}")
+        require(False, name, value, rule, error)
 
 
 def check_number(

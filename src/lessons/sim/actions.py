@@ -9,7 +9,8 @@ from dataclasses import dataclass, field
 from functools import cache
 from typing import TYPE_CHECKING, Any, cast
 
-from lessons.node import encode
+from lessons.node import encode, plain_number
+from lessons.node.validation import convert_numbers
 from lessons.sim.fault_spec import FAULTS
 from lessons.sim.faults import Effect, Faults
 from lessons.sim.latency import latency_from
@@ -35,6 +36,9 @@ class Action:
     name: str
     args: Mapping[str, Any] = field(default_factory=dict)
     origin: FaultOrigin | None = field(default=None, compare=False, repr=False)
+
+    def __post_init__(self) -> None:
+        convert_numbers(self, "at")
 
     def check(self) -> None:
         """Check the fault's name and the names of its arguments.
@@ -178,7 +182,7 @@ class Planner:
 def _plain(value: Any) -> Any:
     """Convert iterables to lists (sets in sorted order), so that they can be saved."""
     if isinstance(value, str | Mapping) or not isinstance(value, Iterable):
-        return value
+        return plain_number(value)
     return [
         _plain(item) for item in (sorted(value) if isinstance(value, Set) else value)
     ]

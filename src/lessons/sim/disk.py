@@ -17,7 +17,7 @@ from typing import Any, Protocol
 
 from lessons.node import DiskFull, SyncFailed
 from lessons.node.disk import Contents, Store
-from lessons.node.validation import LARGEST, in_range, seconds
+from lessons.node.validation import LARGEST, convert_numbers, in_range, seconds
 
 
 @dataclass(frozen=True)
@@ -44,6 +44,7 @@ class DiskModel:
     fail_stop: bool = True
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "sync", "keep", "tear", "capacity")
         seconds("sync", self.sync)
         for name in ("keep", "tear"):
             if not in_range(getattr(self, name), 0, 1):

@@ -8,7 +8,7 @@ from math import cos, exp, log, sqrt, tau
 from random import Random
 from typing import Any, Protocol
 
-from lessons.node.validation import seconds
+from lessons.node.validation import convert_numbers, seconds
 
 Sampler = Callable[[], float]
 
@@ -31,6 +31,7 @@ class Constant:
     delay: float
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "delay")
         seconds("delay", self.delay)
 
     def sampler(self, rng: Random) -> Sampler:
@@ -50,6 +51,7 @@ class Uniform:
     high: float
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "low", "high")
         seconds("low", self.low)
         seconds("high", self.high)
         seconds("high - low", self.high - self.low)
@@ -77,6 +79,7 @@ class Exponential:
     minimum: float = 0.0
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "mean", "minimum")
         seconds("mean", self.mean)
         seconds("minimum", self.minimum)
 
@@ -103,6 +106,7 @@ class LogNormal:
     spread: float = 0.5
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "median", "spread")
         seconds("median", self.median)
         seconds("spread", self.spread)
 

@@ -11,7 +11,13 @@ from dataclasses import dataclass
 from random import Random
 from typing import Any
 
-from lessons.node.validation import LARGEST, SMALLEST_POSITIVE, in_range
+from lessons.node import plain_number
+from lessons.node.validation import (
+    LARGEST,
+    SMALLEST_POSITIVE,
+    convert_numbers,
+    in_range,
+)
 from lessons.sim.actions import Action
 
 Drawn = tuple[str, dict[str, Any]]  # the name of a fault and its arguments
@@ -131,6 +137,7 @@ class Nemesis:
     duration: float = 1.0
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "every", "duration")
         unknown = set(self.kinds) - set(_ALL)
         if unknown or not self.kinds:
             raise ValueError(f"kinds is {self.kinds!r}: choose from {', '.join(_ALL)}")
@@ -155,6 +162,7 @@ class Nemesis:
             ValueError: If ``until`` is infinite or before ``start``, or there are too
                 few nodes for any of the kinds.
         """
+        until = plain_number(until)
         if not in_range(until, start, LARGEST):
             raise ValueError(
                 f"until is {until!r}: it must be a time from now ({start:g} s) on"

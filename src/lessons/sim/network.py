@@ -10,7 +10,12 @@ from random import Random
 from typing import Any
 
 from lessons.node import encode
-from lessons.node.validation import LARGEST, SMALLEST_POSITIVE, in_range
+from lessons.node.validation import (
+    LARGEST,
+    SMALLEST_POSITIVE,
+    convert_numbers,
+    in_range,
+)
 from lessons.sim.latency import Latency, Sampler, Uniform, checked
 
 Pair = tuple[str, str]
@@ -44,6 +49,7 @@ class Link:
     bandwidth: float | None = None
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "loss", "duplicate", "reorder", "bandwidth")
         if not hasattr(self.latency, "sampler"):
             raise TypeError(
                 f"latency is {self.latency!r}: it must be a distribution, such as "

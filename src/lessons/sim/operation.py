@@ -6,7 +6,7 @@ from collections.abc import Coroutine
 from inspect import CORO_CREATED, getcoroutinestate, iscoroutine
 from typing import TYPE_CHECKING, Any, TypeVar
 
-from lessons.node import Cancelled, Future, check_seconds
+from lessons.node import Cancelled, Future, check_seconds, plain_number
 from lessons.node.errors import DiskFailed
 from lessons.sim.errors import EndlessRun, RunIsOver, busiest, suggest_await
 from lessons.sim.event_loop import TIME
@@ -34,6 +34,7 @@ def complete(
         )
     outcome: Future[T] = Future()
     try:
+        timeout = plain_number(timeout)
         check_seconds("timeout", timeout)
         node = sim.node(name)
 

@@ -10,7 +10,7 @@ from inspect import signature
 from math import inf
 from typing import Any, TypeVar
 
-from lessons.node import Client, Node, ProtocolUsageError, deep_copy
+from lessons.node import Client, Node, ProtocolUsageError, deep_copy, plain_number
 from lessons.node.awaits import check_awaits
 from lessons.node.errors import ForgottenAwait
 from lessons.node.validation import LARGEST, in_range
@@ -63,6 +63,8 @@ class Simulation:
         limit: int = 1_000_000,
         title: str = "",
     ) -> None:
+        seed = plain_number(seed)
+        limit = plain_number(limit)
         if not isinstance(seed, int | str):
             raise TypeError(f"seed is {seed!r}: it must be an integer or a string")
         if not isinstance(limit, int) or limit < 1:
@@ -487,5 +489,5 @@ def _copies(parameters: dict[str, Any]) -> dict[str, Any]:
     copies = dict(parameters)
     for name, value in parameters.items():
         with suppress(TypeError):
-            copies[name] = deep_copy(value)
+            copies[name] = deep_copy(plain_number(value))
     return copies

@@ -7,9 +7,11 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field, replace
 from typing import TYPE_CHECKING, Any
 
+from lessons.node import plain_number
 from lessons.trace.encode import encode_run
 from lessons.viz.deltas import splice
 from lessons.viz.draw import Scene
+from lessons.viz.draw.moment import NEEDS_OBSERVER
 from lessons.viz.narration import Narrator
 from lessons.viz.style import Style, is_index
 
@@ -151,7 +153,8 @@ class PlayerData:
             if name not in watched:
                 known = ", ".join(sorted(watched)) or "none"
                 raise ValueError(
-                    f"{what} is {name!r}: it must be a watched field, one of {known}"
+                    f"{what} is {name!r}: it must be a watched field, one of {known}. "
+                    f"{NEEDS_OBSERVER}"
                 )
 
     def _check_layout(self) -> None:
@@ -176,7 +179,7 @@ class PlayerData:
                 f"run of a {what} is {item.run!r}: it must be 0 to {len(self.runs) - 1}"
             )
         trace = self.traces[item.run]
-        event = item.event
+        event = plain_number(item.event)
         if isinstance(event, str) and not any(event in line for line in trace.lines()):
             event = next(
                 (

@@ -92,7 +92,9 @@ def _apply(rules: list[_Rule], element: Element, inherited: Mapping[str, str]) -
     for child in element:
         _apply(rules, child, variables)
         if child.attrib.pop("paint-order", None):  # SVG 1.1 paints a halo on top.
-            children.append(deepcopy(child))
+            halo = deepcopy(child)
+            halo.set("fill", "none")
+            children.append(halo)
             child.set("stroke", "none")
         children.append(child)
     element[:] = children

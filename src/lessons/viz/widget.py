@@ -14,6 +14,7 @@ MODULE = "\nexport default { render: globalThis.LessonPlayer.render };\n"
 PAGE = """
 export default {
   render({ model, el }) {
+    el.classList.add("lesson-widget");
     const page = document.createElement("div");
     page.className = "lesson-live";
     page.innerHTML = model.get("html");
@@ -28,6 +29,11 @@ export default {
 def static(name: str) -> str:
     """Return the text of one of the package's static files."""
     return files("lessons.viz").joinpath("static", name).read_text(encoding="utf-8")
+
+
+def style() -> str:
+    """Return the style sheet that all widgets need."""
+    return static("player.css") + static("widget.css")
 
 
 def can_run() -> bool:
@@ -55,7 +61,7 @@ def widget_class() -> Any:
         """Shows a player document."""
 
         _esm = script("player.js") + MODULE
-        _css = static("player.css")
+        _css = style()
         document = traitlets.Dict().tag(sync=True)
 
         def __repr__(self) -> str:
@@ -81,7 +87,7 @@ def animation_class() -> Any:
         """Shows the HTML of an ``Animation``, or HTML with deferred players."""
 
         _esm = script("player.js") + PAGE
-        _css = static("player.css") + static("results.css")
+        _css = style() + static("results.css")
         html = traitlets.Unicode().tag(sync=True)
 
     return LessonAnimation

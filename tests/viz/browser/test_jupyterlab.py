@@ -72,6 +72,36 @@ ipywidgets.VBox([LAB.live(), servers, *others])
 """
 
 
+CONTAINERS = """
+from ipywidgets import Accordion, GridBox, HBox, IntSlider, Tab, VBox, interactive
+from lessons.node import Node
+from lessons.replication.crdts.study.lab import LAB
+from lessons.sim import Simulation
+from lessons.viz.draw import Animation, Box
+
+sim = Simulation(seed=1)
+sim.add(["a", "b"], Node)
+sim.at(1).crash("a")
+sim.at(2).restart("a")
+player = sim.run().play(at_end=True)
+animation = Animation([("One.", Box("a")), ("Two.", Box("b"))], alt="A box")
+things = (player, LAB, animation)
+live = [each.live() for each in things]
+VBox([
+    *(HBox([IntSlider(), each]) for each in live),
+    HBox([IntSlider(), VBox(live)]),
+    GridBox(live, layout={"grid_template_columns": "1fr 1fr"}),
+    Accordion([VBox(live)], titles=["Folded"]),
+    Tab([IntSlider(), VBox(live)], titles=["In front", "Behind"]),
+    interactive(lambda number=1: display(*things)),
+])
+"""
+WIDTHS = """all => all.map((it) => {
+    const { left, right } = it.getBoundingClientRect();
+    const edge = it.closest(".jp-Cell").getBoundingClientRect().right;
+    return right <= edge ? right - left : -1;
+})"""
+
 ENDLESS = """
 from lessons.agreement.raft.study.lab import LAB
 from lessons.minimal.raft import RaftServer
@@ -124,6 +154,7 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     """Start JupyterLab on loopback with a few notebooks, and yield its address."""
     tmp_path = tmp_path_factory.mktemp("lab")
     cells = {"one": CELL, "two": REPORT, "three": LAB, "four": ENDLESS}
+    cells["containers"] = CONTAINERS
     for name, cell in cells.items():
         (tmp_path / f"{name}.ipynb").write_text(notebook(cell.strip()))
     words = notebook_of({"cell_type": "markdown", "source": WORDS})
@@ -164,6 +195,22 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
                     && it.getBoundingClientRect().top < 300)""",
             arg=entry,
         )
+
+
+def test_players_labs_and_animations_fit_the_containers_of_ipywidgets(
+    page: Page, lab: str
+) -> None:
+    run_cell(page, f"{lab}/lab/tree/containers.ipynb")
+    page.locator(".widget-interact .ld-stepper").wait_for()
+    page.locator(".widget-accordion").get_by_text("Folded").click()
+    page.get_by_role("tab", name="Behind").click()
+    for root in (".lp", ".ll", "lesson-drawing:has(.ld-stepper)"):
+        page.locator(root).nth(5).wait_for(state="attached")
+        widths = page.eval_on_selector_all(root, WIDTHS)
+        assert min(widths) >= 330, (root, widths)
+    assert min(page.eval_on_selector_all(".widget-hbox > .widget-slider", WIDTHS)) > 250
+    timeline = page.locator(".widget-interact .lp input[type=range]")
+    assert timeline.input_value() == timeline.get_attribute("max")
 
 
 @pytest.mark.long

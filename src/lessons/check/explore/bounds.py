@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Collection, Mapping
 
-from lessons.node import UnknownNode
+from lessons.node import UnknownNode, plain_number
 
 Limit = int | None | Mapping[str, int]
 
@@ -81,7 +81,9 @@ class Bounds:
 def _check(name: str, limit: Limit) -> None:
     """Raise ValueError unless ``limit`` is a valid bound."""
     for number in limit.values() if isinstance(limit, Mapping) else (limit,):
-        if number is not None and (not isinstance(number, int) or number < 0):
+        if number is not None and (
+            not isinstance(plain_number(number), int) or number < 0
+        ):
             raise ValueError(
                 f"{name} is {limit!r}: it must be a non-negative integer, or a "
                 "mapping of names to such integers"

@@ -98,6 +98,8 @@ class ShrinkResult:
             parts.insert(1, counted(self.after.operations, "operation"))
         events = counted(self.after.events, "event")
         caveat = "" if self.minimal else " (run limit reached)"
+        if self.after.events > self.before.events:
+            caveat += ". Removing faults can add events, because more gets done"
         return (
             f"{self.failure}: reduced to {', '.join(parts)} and {events} (from "
             f"{self.before.events:,}) "

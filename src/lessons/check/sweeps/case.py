@@ -10,6 +10,8 @@ from typing import Any
 from lessons.check.check_result import CheckResult
 from lessons.check.sweeps.adversary import run_with_aimed_faults
 from lessons.check.sweeps.heavy_tails import heavy_tails, is_chosen
+from lessons.node import plain_number
+from lessons.node.validation import convert_numbers
 from lessons.sim import Action, Simulation
 
 Seed = int | str
@@ -67,6 +69,9 @@ class Sweep:
     asynchronous: bool = False
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "until")
+        plain = {name: plain_number(each) for name, each in self.parameters.items()}
+        object.__setattr__(self, "parameters", plain)
         if not callable(self.build):
             raise TypeError(
                 f"build is {self.build!r}: it must be a function of the seed that "

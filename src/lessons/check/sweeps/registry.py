@@ -8,7 +8,7 @@ from dataclasses import replace
 from importlib import import_module
 from typing import Any
 
-from lessons.chapters import chapters_declaring, declaration
+from lessons.chapters import chapters_declaring, declaration, suggestion
 from lessons.check.sweeps.case import Sweep
 from lessons.check.sweeps.fault_suite import FaultSuite
 from lessons.node import LessonsError
@@ -44,7 +44,7 @@ def find(place: str) -> list[Sweep]:
     if not offered:
         raise UnknownWorld(
             f"{where} declares no sweeps: the chapters that do are "
-            f"{', '.join(chapters())}"
+            f"{', '.join(chapters())}{suggestion(where)}"
         )
     if name and name not in offered:
         raise UnknownWorld(
@@ -77,9 +77,10 @@ def of_module(module: str, name: str) -> Sweep:
         found: Any = getattr(import_module(module), name)
         return found if isinstance(found, Sweep) else Sweep(found)
     except (ImportError, AttributeError, TypeError, ValueError) as error:
+        place = f"{module}:{name}".removesuffix(":")
         raise UnknownWorld(
-            f"{module}:{name} must be a chapter, such as agreement/raft, or a name in "
-            f"a module ({error})"
+            f"{place} must be a chapter, such as agreement/raft, or a name in "
+            f"a module ({error}){suggestion(module)}"
         ) from None
 
 

@@ -13,6 +13,7 @@ from lessons.check.sweeps.dispatch import Dispatch
 from lessons.check.sweeps.engines import EngineLost, open_engine
 from lessons.check.sweeps.progress import Show, bar
 from lessons.check.sweeps.result import SweepResult
+from lessons.node import plain_number
 from lessons.sim import Simulation
 
 
@@ -89,7 +90,7 @@ def _run(
 
 def distinct(seeds: Iterable[Seed]) -> tuple[Seed, ...]:
     """Return the seeds as a tuple, after checking their types and uniqueness."""
-    given = tuple(seeds)
+    given = tuple(map(plain_number, seeds))
     for seed in given:
         if not isinstance(seed, int | str):
             raise TypeError(

@@ -30,7 +30,7 @@ from lessons.foundations.merkle_trees.proofs import (
     check_type,
     verify,
 )
-from lessons.node import message
+from lessons.node import message, plain_number
 from lessons.node.validation import check_int, check_number, check_seconds
 
 MAX_BITS = 24
@@ -71,6 +71,7 @@ class KeyTree:
         versions: Mapping[str, str] | None = None,
         max_age: float = MAX_AGE,
     ) -> None:
+        bits = plain_number(bits)
         check_int("bits", bits, 1, MAX_BITS)
         check_seconds("max_age", max_age)
         self.bits = bits

@@ -7,6 +7,7 @@ const RETRY_INTERVAL = 4000; // milliseconds
 
 /** The anywidget entry point. Returns a cleanup function. */
 export function render({ model, el }) {
+  el.classList.add("lesson-widget");
   const waiting = new Map(); // request ID -> its callbacks
   const onMessage = ({ id, done, reply }) => {
     if (reply) waiting.get(id)?.finish(reply);

@@ -6,7 +6,7 @@ from collections.abc import Iterable, Iterator
 from itertools import islice
 from typing import Self
 
-from lessons.node import check_int
+from lessons.node import check_int, plain_number
 from lessons.partitioning.hash_ring.hashing import (
     GOLDEN,
     MASK_64,
@@ -74,7 +74,9 @@ def jump(key: int, buckets: int) -> int:
     Raises:
         ValueError: Unless ``key`` is 0 to 2**64 - 1 and ``buckets`` is 1 to 2**31 - 1.
     """
+    key = plain_number(key)
     check_int("key", key, 0, MASK_64)
+    buckets = plain_number(buckets)
     check_int("buckets", buckets, 1, 2**31 - 1)
     *_, last = jumps(key, buckets)
     return last

@@ -6,6 +6,7 @@ from collections.abc import Iterable, Iterator, Sequence
 from itertools import chain
 from typing import Any
 
+from lessons.node import plain_number
 from lessons.partitioning.hash_ring.hashing import Hash, Key, blake, positions
 from lessons.partitioning.hash_ring.placement import Member, Placement
 
@@ -72,6 +73,7 @@ class Maglev(Placement):
         self, nodes: Iterable[str | Member], size: int = SIZE, hash: Hash = blake
     ) -> None:
         super().__init__(nodes, hash)
+        size = plain_number(size)
         if (
             isinstance(size, bool)
             or not isinstance(size, int)

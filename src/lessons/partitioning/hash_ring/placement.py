@@ -12,7 +12,8 @@ from math import fsum
 from types import MappingProxyType
 from typing import Any, Self
 
-from lessons.node import UnknownNode
+from lessons.node import UnknownNode, plain_number
+from lessons.node.validation import convert_numbers
 from lessons.partitioning.hash_ring.hashing import Hash, Key, blake
 
 MIN_WEIGHT, MAX_WEIGHT = 1e-100, 1e100
@@ -40,6 +41,7 @@ class Member:
     zone: str | None = None
 
     def __post_init__(self) -> None:
+        convert_numbers(self, "weight")
         if not isinstance(self.name, str) or not isinstance(self.zone, str | None):
             raise TypeError(
                 f"name is {self.name!r}, zone is {self.zone!r}: they must be text"
@@ -167,7 +169,7 @@ class Placement(ABC):
         """Raise ValueError unless there are enough nodes for ``count`` replicas."""
         if (
             isinstance(count, bool)
-            or not isinstance(count, int)
+            or not isinstance(plain_number(count), int)
             or not 1 <= count <= len(self.members)
         ):
             raise ValueError(

@@ -10,7 +10,7 @@ from math import floor
 from struct import pack, unpack
 from typing import Any, ClassVar
 
-from lessons.node import check_int
+from lessons.node import check_int, plain_number
 from lessons.partitioning.hash_ring.batch import Batch
 from lessons.partitioning.hash_ring.hashing import (
     RING_SIZE,
@@ -52,6 +52,7 @@ class HashRing(Placement):
         self, nodes: Iterable[str | Member], vnodes: int = VNODES, hash: Hash = blake
     ) -> None:
         super().__init__(nodes, hash)
+        vnodes = plain_number(vnodes)
         check_int("vnodes", vnodes, 1, MAX_TOKENS)
         self.vnodes = vnodes
         points = sorted(

@@ -6,6 +6,7 @@ from collections.abc import Mapping
 from dataclasses import dataclass, field
 from typing import Any, ClassVar
 
+from lessons.node import plain_number
 from lessons.replication.crdts import validation
 from lessons.replication.crdts.dot_store import CausalCRDT
 from lessons.replication.crdts.lattice import Lattice, check_same_type
@@ -87,7 +88,7 @@ class PNCounter(Lattice):
 def increment_entry(counts: Counts, replica: str, amount: int) -> Counts:
     """Add ``amount`` to the replica's entry, and return that entry as a delta."""
     if type(amount) is not int or amount < 1:
-        validation.big_integer("amount", amount, 1)
+        amount = validation.big_integer("amount", plain_number(amount), 1)
     if replica.__class__ is not str or replica not in counts:
         validation.replica("replica", replica)
     count = validation.big_integer("the sum", counts.get(replica, 0) + amount, 1)

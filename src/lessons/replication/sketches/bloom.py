@@ -48,8 +48,8 @@ class BloomFilter(Sketch, Lattice):
         hashes: int | None = None,
         bits: bytes | None = None,
     ) -> None:
-        self.capacity = checked_int("capacity", capacity, 1, MAX_BITS)
-        self.error = checked_fraction("error", error)
+        self.capacity = capacity = checked_int("capacity", capacity, 1, MAX_BITS)
+        self.error = error = checked_fraction("error", error)
         self.hash = hash
         self.size = checked_int(
             "size", optimal_size(capacity, error) if size is None else size, 1, MAX_BITS
@@ -66,8 +66,8 @@ class BloomFilter(Sketch, Lattice):
     @classmethod
     def sized(cls, size: int, hashes: int, hash: Hash = blake) -> Self:
         """Create a filter with ``size`` bits and ``hashes`` probes per item."""
-        checked_int("size", size, 1, MAX_BITS)
-        checked_int("hashes", hashes, 1, MAX_HASHES)
+        size = checked_int("size", size, 1, MAX_BITS)
+        hashes = checked_int("hashes", hashes, 1, MAX_HASHES)
         return cls(
             max(1, round(size * log(2) / hashes)),
             0.5**hashes,
@@ -140,7 +140,7 @@ class BloomFilter(Sketch, Lattice):
 
     def has(self, position: int) -> bool:
         """Return whether a bit is set. Raise ValueError for an invalid position."""
-        checked_int("position", position, 0, self.size - 1)
+        position = checked_int("position", position, 0, self.size - 1)
         return bool(self.bits[position >> 3] & MASKS[position & 7])
 
     # Occupancy

@@ -58,7 +58,7 @@ class BlockedBloomFilter(Sketch, Lattice):
     def __init__(
         self, capacity: int, hash: Hash = blake, *, bits: bytes | None = None
     ) -> None:
-        self.capacity = checked_int(
+        self.capacity = capacity = checked_int(
             "capacity", capacity, 1, (MAX_BITS // 64 - 1) * PER_WORD
         )
         self.hash = hash

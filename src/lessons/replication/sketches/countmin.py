@@ -89,8 +89,8 @@ class CountMinSketch(Sketch):
         candidates: Iterable[Any] = (),
         counts: bytes | None = None,
     ) -> None:
-        self.error = checked_fraction("error", error, e / MAX_CELLS)
-        self.failure_probability = checked_fraction(
+        self.error = error = checked_fraction("error", error, e / MAX_CELLS)
+        self.failure_probability = failure_probability = checked_fraction(
             "failure_probability", failure_probability
         )
         self.hash = hash
@@ -99,10 +99,10 @@ class CountMinSketch(Sketch):
         cells = checked_int(
             "the number of counters", self.width * self.depth, 1, MAX_CELLS
         )
-        self.max_candidates = checked_int(
+        self.max_candidates = max_candidates = checked_int(
             "max_candidates", max_candidates, 0, MAX_CELLS
         )
-        self.total = checked_int("total", total, 0, MAX_COUNT - 1)
+        self.total = total = checked_int("total", total, 0, MAX_COUNT - 1)
         self.counts = (
             array("Q", [0]) * cells if counts is None else _read(counts, cells, total)
         )
@@ -119,7 +119,7 @@ class CountMinSketch(Sketch):
             ValueError: ``number`` is below 1, or the total would overflow 64 bits.
         """
         if type(number) is not int or not 1 <= number <= MAX_COUNT - 1 - self.total:
-            checked_int("number", number, 1, MAX_COUNT - 1 - self.total)
+            number = checked_int("number", number, 1, MAX_COUNT - 1 - self.total)
         cells = self.cells(item)
         self.increment(cells, number)
         self.total += number
@@ -158,7 +158,7 @@ class CountMinSketch(Sketch):
 
     def heaviest(self, k: int) -> list[tuple[Key, int]]:
         """Return up to ``k`` heavy hitters with their counts, most frequent first."""
-        checked_int("k", k, 0, MAX_COUNT)
+        k = checked_int("k", k, 0, MAX_COUNT)
         for item in self.candidates.counts:
             self.candidates.counts[item] = self.count(item)
         return self.candidates.top(min(k, self.max_candidates))

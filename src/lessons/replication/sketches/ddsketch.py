@@ -85,8 +85,8 @@ class DDSketch(Sketch):
         extremes: Sequence[float] = (),
         total: Sequence[int] = (0, 0),
     ) -> None:
-        self.error = checked_fraction("error", error, MIN_ERROR)
-        self.max_buckets = checked_int("room", max_buckets, 1, 1 << 20)
+        self.error = error = checked_fraction("error", error, MIN_ERROR)
+        self.max_buckets = max_buckets = checked_int("room", max_buckets, 1, 1 << 20)
         # The logarithm of the ratio between neighbouring bucket boundaries.
         self.step = log1p(error) - log1p(-error)
         self.positive = Buckets(max_buckets, positive)

@@ -49,7 +49,7 @@ class HyperLogLog(Sketch, Lattice):
     def __init__(
         self, p: int = 14, hash: Hash = blake, *, registers: bytes = b""
     ) -> None:
-        self.p = checked_int("p", p, 4, 18)
+        self.p = p = checked_int("p", p, 4, 18)
         self.hash = hash
         self.size = 1 << p
         # The rank of a hash whose remaining bits are all zero.

@@ -8,7 +8,7 @@ from collections.abc import Mapping
 from copy import deepcopy
 from typing import Any, ClassVar, Self
 
-from lessons.node import check_int
+from lessons.node import check_int, plain_number
 from lessons.replication.crdts import BadState, CrdtTypeMismatch
 from lessons.replication.sketches.hashes import HASHES, Hash, name_of
 
@@ -186,12 +186,13 @@ def _known(name: object, hash: Hash | None) -> Hash:
 
 def checked_int(name: str, value: Any, minimum: int, maximum: int) -> int:
     """Return an integer within inclusive bounds, or raise ValueError."""
-    check_int(name, value, minimum, maximum)
+    check_int(name, plain_number(value), minimum, maximum)
     return int(value)
 
 
 def checked_fraction(name: str, value: Any, minimum: float = 0) -> float:
     """Return a float strictly between ``minimum`` and 1, or raise ValueError."""
+    value = plain_number(value)
     if type(value) is not float or not minimum < value < 1:
         raise ValueError(
             f"{name} is {abbreviate(value)}: it must be a number "

@@ -24,6 +24,12 @@ from lessons.trace.history import Operation
 if TYPE_CHECKING:
     from lessons.trace import Trace
 
+#: What to do about a picture that reads a field which the run did not record.
+NEEDS_OBSERVER = (
+    "A chapter's view draws the fields that its observer records, so add the nodes "
+    "with the class that its examples use, such as Raft's WatchedServer. For any other "
+    "run, write trace.play() without the view, or list the field in `watched`"
+)
 _STATUS_AFTER = {"down": "down", "up": "up", "pause": "paused", "resume": "up"}
 
 
@@ -57,7 +63,7 @@ class NodeState:
             return fields[field]
         raise AttributeError(
             f"{field!r} is not a watched field of {self.__dict__.get('name')}; "
-            f"it has {', '.join(fields) or 'none'}"
+            f"it has {', '.join(fields) or 'none'}. {NEEDS_OBSERVER}"
         )
 
 

@@ -513,7 +513,10 @@ export class Lanes {
     const along = this.lead + this.pace * this.stage.timeline.alongAt(this.stage.player.seconds);
     const [x1, y1] = this.point(along, 0);
     const [x2, y2] = this.point(along, this.breadth);
-    return svg("g", {}, svg("path", { class: "lp-present", d: `M${x1} ${y1}L${x2} ${y2}` }), ...names);
+    const [left, top] = this.vertical ? [0, this.start] : [this.start, 0];
+    const { offsetWidth: width, offsetHeight: height } = this.names;
+    const paper = svg("rect", { x: left, y: top, width, height, style: "fill:var(--lp-paper)" });
+    return svg("g", {}, svg("path", { class: "lp-present", d: `M${x1} ${y1}L${x2} ${y2}` }), paper, ...names);
   }
 
   move(element, along) {

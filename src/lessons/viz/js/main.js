@@ -61,6 +61,7 @@ function problem(error) {
 
 /** The anywidget entry point. Draws the model's document, follows changes, and returns a cleanup function. */
 function render({ model, el }) {
+  el.classList.add("lesson-widget");
   let player = null;
   const show = () => {
     player?.dispose();

@@ -2,34 +2,56 @@
 
 import { SVG, fill, html, svg } from "./dom.js";
 
-/** Properties that a picture needs when it leaves the page and its style sheet. */
-const LOOKS = [
-  "fill",
-  "fill-opacity",
-  "stroke",
-  "stroke-width",
-  "stroke-dasharray",
-  "stroke-linecap",
-  "opacity",
-  "font-family",
-  "font-size",
-  "font-weight",
-  "text-anchor",
-  "visibility",
-  "display",
-  "paint-order",
-  "stroke-linejoin",
-];
+/** Properties, besides its colours, that a shape needs when it leaves the page and its style sheet. */
+const LOOKS = ["stroke-width", "stroke-dasharray", "stroke-linecap", "stroke-linejoin", "opacity", "visibility"];
+const TEXT_LOOKS = ["font-size", "font-weight", "text-anchor"];
+// The same as in portable.py.
+const SANS = "IBM Plex Sans,Helvetica,Arial,Liberation Sans,DejaVu Sans,sans-serif";
+const MONO = "IBM Plex Mono,Menlo,Consolas,Liberation Mono,DejaVu Sans Mono,monospace";
 
-/** A copy of a drawn picture that looks the same without style sheet. */
+/** The attributes of a computed fill or stroke. Only browsers can read a mixed colour, which is `color(srgb …)`. */
+function paint(name, colour, opacity = 1) {
+  if (!/^(rgb|color)/.test(colour)) return { [name]: colour.replaceAll('"', "") };
+  const [red, green, blue, alpha = 1] = colour.match(/[\d.]+(e-\d+)?/g).map(Number);
+  const scale = colour.startsWith("color") ? 255 : 1;
+  const channels = [red, green, blue].map((channel) => Math.round(channel * scale));
+  return { [name]: `rgb(${channels})`, [`${name}-opacity`]: alpha * opacity };
+}
+
+/** An element's computed style, as attributes of SVG 1.1. */
+function attributesOf(element, look) {
+  const isText = element.matches("text, tspan");
+  const names = [...LOOKS, ...(isText ? TEXT_LOOKS : []), ...(element.matches("circle") ? ["r"] : [])];
+  return {
+    ...Object.fromEntries(names.map((name) => [name, look.getPropertyValue(name).replaceAll("px", "")])),
+    ...paint("fill", look.fill, look.fillOpacity),
+    ...paint("stroke", look.stroke, look.strokeOpacity),
+    ...(element.style.transform && { transform: new DOMMatrix(element.style.transform).toString() }),
+    ...(isText && {
+      "font-family": look.fontFamily.includes("monospace") ? MONO : SANS,
+      "text-decoration": look.textDecorationLine,
+    }),
+  };
+}
+
+/** A copy of a drawn picture that looks the same without CSS, and so in programs that are not browsers. */
 function standalone(picture) {
   const copy = picture.cloneNode(true);
   copy.removeAttribute("class");
-  const [from, to] = [picture.querySelectorAll("*"), copy.querySelectorAll("*")];
-  from.forEach((element, index) => {
+  const copies = copy.querySelectorAll("*");
+  picture.querySelectorAll("*").forEach((element, index) => {
     const look = getComputedStyle(element);
-    to[index].removeAttribute("class");
-    to[index].setAttribute("style", LOOKS.map((name) => `${name}:${look.getPropertyValue(name)}`).join(";"));
+    const shape = copies[index];
+    if (look.display === "none" && !element.closest("defs, title")) return shape.remove();
+    shape.removeAttribute("class");
+    shape.removeAttribute("style");
+    fill(shape, attributesOf(element, look), []);
+    if (look.whiteSpace === "pre") shape.setAttributeNS("http://www.w3.org/XML/1998/namespace", "xml:space", "preserve");
+    if (look.paintOrder.startsWith("stroke") && !shape.childElementCount) {
+      // SVG 1.1 would paint a halo on top of its text.
+      shape.before(fill(shape.cloneNode(true), { fill: "none" }, []));
+      shape.setAttribute("stroke", "none");
+    }
   });
   return copy;
 }
@@ -37,7 +59,7 @@ function standalone(picture) {
 /** The pictures of all stages, one below the other, as the text of one SVG file. */
 export function pictureText(player) {
   const sheet = svg("svg", { xmlns: SVG });
-  let [top, widest] = [0, 0];
+  let [top, widest] = [16, 0];
   for (const panel of player.stages.flatMap((stage) => stage.panels).filter((panel) => panel.picture && panel.width)) {
     const view = panel.view ?? panel.el;
     const extra = panel.annotations?.();
@@ -57,7 +79,7 @@ export function pictureText(player) {
         width,
         height,
         viewBox: panel.drawing?.box.join(" ") ?? `${left} ${view.scrollTop ?? 0} ${width} ${height}`,
-        style: "overflow:hidden",
+        overflow: panel.view ? "hidden" : "visible",
       },
       [],
     );
@@ -68,7 +90,7 @@ export function pictureText(player) {
   const paper = getComputedStyle(player.root).backgroundColor;
   sheet.prepend(
     svg("title", {}, player.doc.title ?? player.doc.id),
-    svg("rect", { width: widest, height: top, fill: paper }),
+    svg("rect", { width: widest, height: top, ...paint("fill", paper) }),
   );
   fill(sheet, { width: widest, height: top, viewBox: `0 0 ${widest} ${top}` }, []);
   return new XMLSerializer().serializeToString(sheet);
