@@ -37,10 +37,7 @@ BIBLIOGRAPHY = "book/bibliography"
 FORMULA = re.compile(r"\S*(?:\s[+=<>≤≥≈⊔\N{MINUS SIGN}\N{MULTIPLICATION SIGN}]\s\S*)+")
 QUANTITY = re.compile(r"\d\s(?:[mµn]?s|[kKMGT]i?B|km)\b")
 MAX_UNBROKEN = 20  # In characters. Longer formulas would widen tables on a phone.
-WORK = (
-    '<details class="lesson-work">'
-    "<summary>Task, starter code, hints and solution</summary>"
-)
+WORK = '<details class="lesson-work"><summary>Open the exercise</summary>'
 
 
 def link_to_projects(app: Sphinx, page: str, source: list[str]) -> None:

@@ -97,9 +97,11 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
         for request in (old, gap):
             run = Scripted(server, ["n2", "n3"])
             run.node.term = term
+            run.send(request, "n2")
+            rejection = AppendEntriesResponse(term, False, request.prev_log_index)
             expect_equal(
-                run.send(request, "n2"),
-                AppendEntriesResponse(term, False, request.prev_log_index),
+                {"replies": run.received("n2")},
+                {"replies": [rejection]},
                 given=f"a server in term {term} with no entries receives `{request}`",
             )
 

@@ -3,18 +3,19 @@
 Return a new `ORSet(entries, context)` that keeps every addition which neither side has
 removed. Change neither `self` nor `other`.
 
-- `entries` is a `frozenset`. Each entry has an `element` and a dot, which consists of
-  its `replica` and `counter`.
+- `entries` is a `frozenset`. Each entry has an `element`, a `replica` and a `counter`.
+  The last two are its dot.
 - `context` maps each replica to the highest counter seen. `self.has_seen(entry)` says
   whether it covers an entry's dot.
 - `pointwise_max(first, second)` takes the larger number for each replica.
 """
 
 from collections.abc import Callable, Iterator
+from copy import deepcopy
 from random import Random
 from typing import Any
 
-from lessons.classroom import ListingFunction, expect_call
+from lessons.classroom import ListingFunction, expect_call, expect_equal
 from lessons.minimal.crdts import (
     ORSet,
 )
@@ -47,6 +48,11 @@ BUGS = {
     "keeps its own context": FUNCTION.changed(
         "pointwise_max(self.context, other.context)", "self.context"
     ),
+    "changes its own context": FUNCTION.changed(
+        "pointwise_max(self.context, other.context)",
+        "self.context.update(pointwise_max(self.context, other.context)) "
+        "or self.context",
+    ),
 }
 SUBTLE_BUGS = {
     "overwrites the context": FUNCTION.changed(
@@ -76,6 +82,14 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
         again = shared.remove(first).add("b", first)
         expect(shared, again, again)
 
+    def neither_set_is_changed() -> None:
+        sets = {"self": shared.add("b", second), "other": shared.add("c", third)}
+        used = deepcopy(sets)
+        attempt(*used.values())
+        for name, before in sets.items():
+            expect_equal(used[name], before, given=f"`{name}`, after a merge")
+
     yield the_additions_of_both_sides_are_kept
     yield a_removed_entry_stays_removed
     yield an_element_that_is_added_again_keeps_only_its_new_entry
+    yield neither_set_is_changed

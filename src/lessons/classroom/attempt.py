@@ -5,20 +5,34 @@ from __future__ import annotations
 import dis
 import linecache
 import re
-from collections.abc import Iterator
-from dataclasses import dataclass
+from collections.abc import Callable, Iterator
+from contextlib import nullcontext, redirect_stdout, suppress
+from contextvars import ContextVar
+from dataclasses import dataclass, replace
 from random import Random
 from traceback import walk_tb
-from types import CodeType, FunctionType
+from types import CodeType, FrameType, FunctionType
 from typing import TYPE_CHECKING, Any
 
+from lessons.chapters import is_listing
+from lessons.check.sweeps.wire import messages_survive_the_codec
 from lessons.classroom.exercise import FIXED_SEED, Exercise, Sample
 from lessons.classroom.expect import CheckFailed
+from lessons.classroom.explanation.steps import tracing
+from lessons.classroom.loop_limit import EndlessLoop, LoopLimit
+from lessons.classroom.printed import Printed, printed_text
 from lessons.node.awaits import check_awaits
 from lessons.node.errors import ForgottenAwait
+from lessons.sim import Simulation
 
 if TYPE_CHECKING:
     from lessons.trace import Trace
+
+#: Is told each claim as its check begins, and "" as it ends. A page may have to stop
+#: Python from outside, and cannot ask afterwards.
+ON_EXAMPLE: ContextVar[Callable[[str], None]] = ContextVar(
+    "ON_EXAMPLE", default=lambda claim: None
+)
 
 
 @dataclass(frozen=True)
@@ -33,6 +47,9 @@ class Outcome:
         foreign: Whether the message comes from an exception other than an assertion. It
             is then shown as plain text instead of Markdown.
         location: The line of the attempt at which an exception was raised, or "".
+        is_indirect: Whether that line is the book's, as no line of the attempt was
+            running.
+        printed: The last lines that the attempt printed during the check.
     """
 
     claim: str
@@ -41,6 +58,8 @@ class Outcome:
     unwritten: bool = False
     foreign: bool = False
     location: str = ""
+    is_indirect: bool = False
+    printed: str = ""
 
 
 def assess(exercise: Exercise, attempt: Any, seed: int) -> list[Outcome]:
@@ -57,20 +76,34 @@ def outcomes(exercise: Exercise, attempt: Any, seed: int = 0) -> list[Outcome]:
     try:
         check_awaits(attempt)
         for sample in exercise.checks(attempt, Random(seed)):
-            found.append(_outcome(sample, attempt))
+            found.append(_outcome(sample, attempt, exercise.function is not None))
     except (Exception, SystemExit) as error:
         # The attempt failed while the checks were being created.
-        found.append(_failed("your class or function can be used", error, attempt))
+        found.append(_failed("setting up the checks", error, attempt))
     return found
 
 
-def _outcome(sample: Sample, attempt: Any) -> Outcome:
+def _outcome(sample: Sample, attempt: Any, is_plain: bool) -> Outcome:
+    """Run one check. Only a plain example is known to need little work."""
     claim = sample.__name__.replace("_", " ")
+    outcome = Outcome(claim)
+    printed = Printed()
+    limit = LoopLimit(getattr(attempt, "__module__", None))
+    ON_EXAMPLE.get()(claim)
     try:
-        sample()
+        with redirect_stdout(printed), tracing(limit) if is_plain else nullcontext():
+            sample()
+    except EndlessLoop as loop:
+        outcome = Outcome(claim, str(loop), location=_line(loop.frame, loop.line))
+    except KeyboardInterrupt as stop:
+        stop.add_note(f"Stopped during “{claim}”.")
+        for line in printed_text("this check", printed.take()):
+            stop.add_note(line)
+        raise
     except (Exception, SystemExit) as error:
-        return _failed(claim, error, attempt)
-    return Outcome(claim)
+        outcome = _failed(claim, error, attempt)
+    ON_EXAMPLE.get()("")
+    return replace(outcome, printed=printed.take())
 
 
 def _failed(claim: str, error: BaseException, attempt: Any) -> Outcome:
@@ -80,7 +113,34 @@ def _failed(claim: str, error: BaseException, attempt: Any) -> Outcome:
     unwritten = any(isinstance(cause, NotImplementedError) for cause in _causes(error))
     foreign = not isinstance(error, AssertionError)
     location = _location(error, getattr(attempt, "__module__", None))
-    return Outcome(claim, _words(error), trace, unwritten, foreign, location)
+    outcome = Outcome(claim, _words(error), trace, unwritten, foreign, location)
+    is_indirect = foreign and not location and not unwritten
+    return _raised_by_the_book(outcome, error) if is_indirect else outcome
+
+
+def _raised_by_the_book(outcome: Outcome, error: BaseException) -> Outcome:
+    """Describe an error in code that has used a result or a message of the attempt."""
+    frames = list(walk_tb(error.__traceback__))
+    words = _words(error, "while using your code or its results, the book's code")
+    for frame, _ in frames:
+        if isinstance(sim := frame.f_locals.get("self"), Simulation):
+            with suppress(Exception):  # There may be no malformed message.
+                words += f". Before that, {next(messages_survive_the_codec(sim))}"
+            break
+    location = ""
+    for (
+        frame,
+        number,
+    ) in frames:  # A line of the simulator would tell the reader little.
+        module = frame.f_globals.get("__name__", "")
+        if is_listing(module) or module.startswith("exercises."):
+            location = _line(frame, number, "the book's ")
+    return replace(outcome, failure=words, location=location, is_indirect=True)
+
+
+def _line(frame: FrameType, number: int, owner: str = "") -> str:
+    text = linecache.getline(frame.f_code.co_filename, number).strip()
+    return f"In {owner}{frame.f_code.co_name}, line {number}:\n    {text}".rstrip()
 
 
 def _location(error: BaseException, module: str | None) -> str:
@@ -94,8 +154,7 @@ def _location(error: BaseException, module: str | None) -> str:
             # An exercise's own attempts share their module with its checks.
             is_check = frame.f_code.co_qualname.startswith("samples.")
             if frame.f_globals.get("__name__") == module and not is_check:
-                text = linecache.getline(frame.f_code.co_filename, number).strip()
-                return f"In {frame.f_code.co_name}, line {number}:\n    {text}".rstrip()
+                return _line(frame, number)
     return ""
 
 
@@ -107,7 +166,7 @@ def _causes(error: BaseException) -> Iterator[Any]:
         seen = seen.__cause__ or seen.__context__
 
 
-def _words(error: BaseException) -> str:
+def _words(error: BaseException, culprit: str = "your code") -> str:
     """Format an exception, removing memory addresses so that output is stable."""
     text = re.sub(r" at 0x[0-9a-fA-F]+", "", str(error)).strip()
     if isinstance(error, ForgottenAwait):
@@ -118,7 +177,7 @@ def _words(error: BaseException) -> str:
         return text or "an assertion failed"
     if isinstance(error, NotImplementedError):
         return f"part of your code is not written yet{': ' if text else ''}{text}"
-    return f"your code raised {type(error).__name__}{': ' if text else ''}{text}"
+    return f"{culprit} raised {type(error).__name__}{': ' if text else ''}{text}"
 
 
 def is_untouched(stub: Any, attempt: Any) -> bool:

@@ -7,10 +7,13 @@ import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, redirect_stdout, suppress
 from dataclasses import dataclass
-from io import StringIO
+from functools import partial
+from math import inf
 from typing import Any, get_args
 
 from lessons.chapters import ASSEMBLY, chapters, full_name, listing_module
+from lessons.check import Counterexample
+from lessons.check.sweeps import Case, judge
 from lessons.classroom.differences import short_diff
 from lessons.classroom.edit_search import (
     NOT_REPEATABLE,
@@ -19,13 +22,20 @@ from lessons.classroom.edit_search import (
     Search,
     untested,
 )
-from lessons.classroom.editing import edited_sections, versions
+from lessons.classroom.editing import edited_sections, original_code, versions
 from lessons.classroom.explanation.explain import (
     Explanation,
     explain_input,
     explain_run,
 )
-from lessons.classroom.explanation.player import BOOKS, YOURS, play_both, step_number
+from lessons.classroom.explanation.player import (
+    BOOKS,
+    YOURS,
+    play_both,
+    play_stall,
+    step_number,
+)
+from lessons.classroom.printed import Printed, printed_html, printed_text
 from lessons.classroom.report import Displayable
 from lessons.classroom.show import framed, highlight
 from lessons.classroom.stopped import MAX_EVENTS, play_until_error
@@ -59,7 +69,10 @@ class EditReport(Displayable):
         failing_run: The failing run, if there is one to watch.
         traceback: The traceback of an exception, or "".
         diff: The changes from the book's listing (-) to the reader's (+), or "".
-        explanation: Where the two versions act differently in a violation, if known.
+        explanation: Where the two versions act differently in that run, if known.
+        statement: The sentence that states a violated property, or "".
+        printed: The last lines that the failing run printed. They are shown unless the
+            explained step has printed something itself.
     """
 
     outcome: Outcome
@@ -70,6 +83,8 @@ class EditReport(Displayable):
     traceback: str = ""
     diff: str = ""
     explanation: Explanation | None = None
+    statement: str = ""
+    printed: str = ""
 
     def __repr__(self) -> str:
         return self.text()
@@ -78,7 +93,16 @@ class EditReport(Displayable):
         """Return the result and the remarks as plain text."""
         result, *remarks = self.sentences
         why = [str(self.explanation)] if self.explanation else []
-        return "\n".join([result, *why, *remarks])
+        printed = printed_text(*self._printed())
+        return "\n".join([result, *self._promise(), *why, *printed, *remarks])
+
+    def _promise(self) -> list[str]:
+        return [f"The property says: “{self.statement}”"] if self.statement else []
+
+    def _printed(self) -> tuple[str, str]:
+        if (why := self.explanation) and why.printed:
+            return "this call" if why.event is None else "this step", why.printed
+        return "the failing run", self.printed
 
     def player(self) -> Player | None:
         """Return the failing run, if there is one to watch."""
@@ -89,18 +113,23 @@ class EditReport(Displayable):
         css = "broken" if self.outcome in ("violated", "raised") else "open"
         result, *remarks = map(code, self.sentences)
         parts = [f'<p class="lesson-verdict {css}">{result}</p>']
+        parts += [f"<p>{code(each)}</p>" for each in self._promise()]
         if self.diff:
             wrap = framed if self.diff.count("\n") < MAX_OPEN_DIFF else folded
             legend = "The change: − the book's code; + your code"
             parts.append(wrap(legend, highlight(self.diff, "diff")))
         if why := self.explanation:
-            number = step_number(self.failing_run, why)
-            where = f" in step {number} of the run below" if number else ""
+            number = step_number(self.failing_run)
+            link = (
+                f'<button type="button" class="lesson-to-flag">step {number}</button>'
+            )
+            where = f" in {link} of the run below" if number else ""
             parts.append(
                 f"<p>The two versions act differently{where}. {code(why.situation)}</p>"
                 f"<ul><li><b>{YOURS}</b> {code(why.yours)}.</li>"
                 f"<li><b>{BOOKS}</b> {code(why.books)}.</li></ul>"
             )
+        parts.append(printed_html(*self._printed()))
         parts += [f"<p>{remark}</p>" for remark in remarks]
         if self.traceback:
             parts.append(folded("Traceback", f"<pre>{escape(self.traceback)}</pre>"))
@@ -119,10 +148,10 @@ def check_edit(
     """Search for a run or an input on which the reader's edited listing fails.
 
     This tries the cases that expose the chapter's wrong designs, and then the sweeps in
-    its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property, and
-    shows where the book's code acts differently in that case. The same edit gives the
-    same result, unless it reads the real clock or uses the module ``random`` instead of
-    its node's generator.
+    its ``LISTING_SWEEPS``. It shrinks the first violation of a safety property, or
+    else a stall, and looks for a step at which the book's code acts differently in that
+    case. The same edit gives the same result, unless it reads the real clock or uses
+    the module ``random`` instead of its node's generator.
 
     >>> check_edit("raft").outcome
     'unedited'
@@ -160,14 +189,12 @@ def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditRepor
     problem = _main_problem(search)
     if problem is None:
         return EditReport("passed", list(_no_failure(search)), runs=search.passed)
+    if problem.outcome == "stalled":
+        problem = search.shortest_stall(problem)
     view = views.get(problem.sweep, views[""])
-    book, why = _compared(search, problem, view.get("style") or Style())
-    player = None
-    if problem.trace is not None and 0 < len(problem.trace) <= MAX_EVENTS:
-        if problem.traceback:
-            player = play_until_error(problem.trace, **view)
-        else:
-            player = play_both(problem.trace, book, why, **view)
+    with redirect_stdout(Printed()):  # Even a picture may call the reader's code.
+        book, why, printed = _compared(search, problem, view.get("style") or Style())
+        player = _player(problem, book, why, view)
     return EditReport(
         problem.outcome,
         [problem.sentence, *_remarks(search, problem)],
@@ -177,25 +204,59 @@ def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditRepor
         problem.traceback,
         short_diff(*versions(search.chapter)),
         why,
+        search.statement(problem) if problem.outcome == "violated" else "",
+        printed,
     )
+
+
+def _player(
+    problem: Problem,
+    book: Trace | None,
+    why: Explanation | None,
+    view: Mapping[str, Any],
+) -> Player | None:
+    if not problem.trace:
+        return None
+    if problem.outcome == "stalled":
+        return play_stall(problem.trace, book, why, problem.sentence, **view)
+    if problem.events > MAX_EVENTS:
+        return None
+    if problem.outcome == "raised":
+        return play_until_error(problem.trace, **view)
+    is_playable = book and len(book) <= 2 * MAX_EVENTS
+    return play_both(problem.trace, book if is_playable else None, why, **view)
 
 
 def _compared(
     search: Search, problem: Problem, style: Style
-) -> tuple[Trace | None, Explanation | None]:
-    """Return a violation's run on the book's code, and where the edit differs."""
+) -> tuple[Trace | None, Explanation | None, str]:
+    """Return the book's run of a case, where the edit differs, and what it prints."""
     book = why = None
-    if problem.outcome != "violated" or NOT_REPEATABLE in problem.sentence:
-        return book, why
+    printed = problem.printed
+    if problem.outcome in ("raised", "untested") or NOT_REPEATABLE in problem.sentence:
+        return book, why, printed
     search.tell("Comparing your code with the book's")
+    replay = problem.replay
     # An edit can do anything in a replay, and the verdict stands without one.
-    with redirect_stdout(StringIO()), suppress(Exception, SystemExit):
-        if problem.replay and problem.replay.is_faithful():
-            book = problem.replay.on_book().trace
-            why = explain_run(problem.replay, style)
-        elif problem.trial and (original := search.original(problem)):
-            why = explain_input(search.chapter, problem.trial, original)
-    return (book if book and len(book) <= 2 * MAX_EVENTS else None), why
+    with suppress(Exception, SystemExit):
+        if replay and replay.is_faithful() and not replay.books.finding:
+            printed = replay.yours.printed
+            book = replay.books.trace
+            why = explain_run(replay, style) or explain_input(
+                search.chapter, partial(replay.switched, inf), replay.on_book
+            )
+        elif problem.trial and not problem.case and (ours := search.original(problem)):
+
+            def on_book() -> None:
+                with original_code(search.chapter):
+                    _run(ours)
+
+            why = explain_input(search.chapter, partial(_run, problem.trial), on_book)
+    return book, why, printed
+
+
+def _run(trial: Case | Counterexample) -> object:
+    return judge(trial) if isinstance(trial, Case) else trial.verdict(trial.correct)
 
 
 def _main_problem(search: Search) -> Problem | None:

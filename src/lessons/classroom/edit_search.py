@@ -3,14 +3,12 @@
 from __future__ import annotations
 
 import ast
-import inspect
 import sys
 from collections import Counter
-from collections.abc import Callable, Iterator
-from contextlib import contextmanager, redirect_stdout
+from collections.abc import Callable, Container, Iterator
+from contextlib import contextmanager, redirect_stdout, suppress
 from dataclasses import dataclass, replace
 from functools import wraps
-from io import StringIO
 from itertools import chain
 from math import ceil
 from types import FrameType
@@ -20,12 +18,20 @@ from lessons.chapters import declaration, listing_module
 from lessons.check import Counterexample, PropertyCheck, SimulationCheck, shrink
 from lessons.check.shrinking.shrinker import NotReproduced, is_safety_check
 from lessons.check.sweeps.case import Case, Sweep, name_of
-from lessons.check.sweeps.verdict import Finding, FindingKind, error_finding, judge
+from lessons.check.sweeps.verdict import (
+    CaseResult,
+    Finding,
+    FindingKind,
+    error_finding,
+    judge,
+)
 from lessons.classroom.blame import listing_line
 from lessons.classroom.editing import original_code, versions
 from lessons.classroom.explanation.replay import Replay
 from lessons.classroom.names import name_conflicts
+from lessons.classroom.printed import Printed
 from lessons.classroom.sections import functions
+from lessons.classroom.statements import statement_of, statements
 from lessons.node.errors import (
     ForgottenAwait,
     InvalidWatchedField,
@@ -45,6 +51,8 @@ SETBACK_EVENTS = 4_000  # A stall counts again for each multiple of this in its 
 SHORT_RUN = 500  # Events.
 FURTHER_RUNS = 20  # In which to look for a short run with the same violation.
 SHRINKING_RUNS = 60  # Of a short run. A longer one gets proportionally fewer.
+STALL_EVENTS = 12_000  # For all the runs that shrink a stall.
+INPUT_RUNS = 200  # For shrinking an input.
 MAX_INPUT = 200  # Characters of a failing input that are worth showing.
 NOT_REPEATABLE = (
     "The same seed then gave another result, so your edit depends on something outside "
@@ -71,6 +79,8 @@ class Problem:
         replay: The shrunk case, if the book's code passes it.
         setbacks: How much it counts towards ``MAX_SETBACKS``.
         hides_run: Whether the check made a run of its own, which we cannot replay.
+        finding: The failure of ``case``.
+        printed: The last lines that the run printed.
     """
 
     outcome: Outcome
@@ -85,6 +95,8 @@ class Problem:
     replay: Replay | None = None
     setbacks: int = 1
     hides_run: bool = False
+    finding: Finding | None = None
+    printed: str = ""
 
     @property
     def events(self) -> int:
@@ -109,6 +121,7 @@ class Search:
         self.problems: list[Problem] = []
         self.passed = 0
         self.properties: dict[str, None] = {}
+        self._printed = Printed()
         original, edited = map(functions, versions(chapter))
         self.unreached = {
             name
@@ -178,6 +191,7 @@ class Search:
     def _try(
         self, sweep: str, origin: str, trial: Case | Counterexample
     ) -> Problem | None:
+        self._printed.take()
         try:
             with self._watching():
                 if isinstance(trial, Case):
@@ -186,29 +200,24 @@ class Search:
                     problem = self._check(trial)
         except (Exception, SystemExit) as error:
             problem = _exception(error)
-        return problem and replace(problem, sweep=sweep, origin=origin, trial=trial)
+        return problem and replace(
+            problem,
+            sweep=sweep,
+            origin=origin,
+            trial=trial,
+            printed=self._printed.take(),
+        )
 
     def _simulate(self, case: Case) -> Problem | None:
         case = replace(case, sweep=_limited(case.sweep))
         result = judge(case)
-        if (finding := result.finding) is None:
+        if result.finding is None:
             names = [rule.name for rule in result.trace.invariants]
             names += map(name_of, case.sweep.checks)
             names = [name for name in names if name not in result.unchecked]
             self.properties |= dict.fromkeys(filter(str.isidentifier, names))
             return None
-        if result.error is not None:
-            problem = _exception(result.error, result.sim)
-            is_shown = problem.outcome == "raised" and result.sim is not None
-            return replace(problem, trace=result.trace) if is_shown else problem
-        is_final = finding.kind is FindingKind.FINAL_CHECK
-        if is_final and not is_safety_check(case, finding.name):
-            return _unfinished(case, finding)
-        if not result.trace.nodes:
-            return _violation(finding.name, finding.reason, None)
-        return replace(
-            _violation(finding.name, finding.reason, result.trace), case=case
-        )
+        return _problem(case, result)
 
     def _shortened(self, best: Problem, further: list[Trial]) -> Problem:
         """Shrink a violation. If its run is long or hidden, first look for another."""
@@ -219,15 +228,46 @@ class Search:
             other = self._try(*trial)
             if other and other.case and other.name == best.name:
                 best = min(best, other, key=lambda each: (each.hides_run, each.events))
-        if best.case is None:
-            return best
         runs = ceil(SHRINKING_RUNS * SHORT_RUN / max(best.events, SHORT_RUN))
+        return self._shrunk(best, runs) if best.case else self._isolated(best)
+
+    def shortest_stall(self, first: Problem) -> Problem:
+        """Return the shortest run that stalled in the same way, ready for a replay."""
+        self.tell("Found a stall, and shortening its run")
+        alike = [each for each in self.problems if each.name == first.name]
+        best = min(alike, key=lambda each: (each.case is None, each.events))
+        if best.case is None or best.finding is None:
+            return self._isolated(best)
+        if (runs := min(SHRINKING_RUNS, STALL_EVENTS // max(best.events, 1))) > 2:
+            return self._shrunk(best, runs)
         original = self.original(best)
+        if not isinstance(original, Case):
+            return best
+        with self._watching():
+            case = best.case.with_explicit_faults()
+        replay = Replay(self.chapter, case, best.finding, original, is_stall=True)
+        return replace(best, replay=replay)
+
+    def _isolated(self, best: Problem) -> Problem:
+        """Reduce a case without nodes to its failing check, and shrink its input."""
+        if not isinstance(best.trial, Case):
+            return best
+        case = _only(best.trial, {best.name})
+        with self._watching(), suppress(Exception, SystemExit):
+            if case.sweep.operations:
+                case = shrink(case, max_runs=INPUT_RUNS, progress=False).failure.case
+        alone = self._try(best.sweep, best.origin, case)
+        return alone if alone and alone.name == best.name else best
+
+    def _shrunk(self, best: Problem, runs: int) -> Problem:
+        assert best.case is not None
+        original = self.original(best)
+        is_stall = best.outcome == "stalled"
 
         def replay(case: Case, finding: Finding) -> Replay | None:
             if not isinstance(original, Case):
                 return None
-            return Replay(self.chapter, case, finding, original)
+            return Replay(self.chapter, case, finding, original, is_stall)
 
         def spares_the_book(case: Case, finding: Finding) -> bool:
             same = replay(case, finding)
@@ -244,25 +284,48 @@ class Search:
                 )
                 failure = small.failure
                 shrunk = replay(failure.case, failure.finding)
-                books = shrunk.on_book().finding if shrunk else None
+                books = shrunk.books.finding if shrunk else None
         except NotReproduced:
             return replace(best, sentence=f"{best.sentence} {NOT_REPEATABLE}")
         except (Exception, SystemExit):  # The edit may fail otherwise in another run.
             return best
+        if books and is_stall:  # Another run may show the stall, so the verdict stands.
+            return best
         if books and books.name == failure.finding.name:
             return untested("the book's code fails the same run")
-        found = _violation(best.name, failure.finding.reason, small.result.trace)
+        found = _problem(failure.case, small.result)
         shrunk = None if books else shrunk
-        return replace(best, sentence=found.sentence, trace=found.trace, replay=shrunk)
+        return replace(
+            best, sentence=found.sentence, trace=found.trace, replay=shrunk, printed=""
+        )
 
     def original(self, problem: Problem) -> Case | Counterexample | None:
         """Return the trial that found a problem, as the unedited chapter has it."""
         wanted = (problem.origin, getattr(problem.trial, "seed", None))
         with original_code(self.chapter):
             for _, origin, trial in chain(self._scripted(), self._random()):
-                if (origin, getattr(trial, "seed", None)) == wanted:
-                    return trial
+                if (origin, getattr(trial, "seed", None)) != wanted:
+                    continue
+                if isinstance(trial, Case) and isinstance(problem.trial, Case):
+                    kept = set(map(name_of, problem.trial.sweep.checks))
+                    return replace(
+                        _only(trial, kept), parameters=problem.trial.parameters
+                    )
+                return trial
         return None
+
+    def trials(self) -> list[Case | Counterexample]:
+        """Return one case of each script and of each sweep."""
+        every = chain(self._scripted(), self._random())
+        return list({sweep or origin: trial for sweep, origin, trial in every}.values())
+
+    def statement(self, problem: Problem) -> str:
+        """Return the sentence that states a violated property."""
+        with self._watching():
+            for trial in filter(None, [problem.trial, *self.trials()]):
+                with suppress(Exception, SystemExit):  # It may not fit the edit.
+                    return statements(trial)[problem.name]
+        return ""
 
     def _check(self, case: Counterexample) -> Problem | None:
         failure = replace(case, naive=case.correct).failure()
@@ -281,7 +344,7 @@ class Search:
 
     @contextmanager
     def _watching(self) -> Iterator[None]:
-        """Note calls of the edited functions, and discard anything that they print."""
+        """Note calls of the edited functions, and hold back what they print."""
         previous = sys.gettrace()
 
         def note(frame: FrameType, event: str, argument: object) -> None:
@@ -292,7 +355,7 @@ class Search:
 
         sys.settrace(note if self.unreached else previous)
         try:
-            with redirect_stdout(StringIO()):
+            with redirect_stdout(self._printed):
                 yield
         finally:
             sys.settrace(previous)
@@ -307,6 +370,29 @@ class Search:
         if names.renamed:
             return f"the checks use the name `{min(names.renamed)}`, so keep that name"
         return names.clash
+
+
+def _only(case: Case, names: Container[str]) -> Case:
+    """Leave out all final checks but those with these names."""
+    kept = [check for check in case.sweep.checks if name_of(check) in names]
+    return replace(case, sweep=replace(case.sweep, final_checks=kept))
+
+
+def _problem(case: Case, result: CaseResult) -> Problem:
+    """Classify the failure of a case."""
+    finding = result.finding
+    assert finding is not None
+    is_final = finding.kind is FindingKind.FINAL_CHECK
+    if result.error is not None:
+        problem = _exception(result.error, result.sim)
+    elif is_final and not is_safety_check(case, finding.name):
+        problem = _unfinished(case, finding)
+    else:
+        problem = _violation(finding.name, finding.reason, None)
+    if result.sim is None or not result.sim.kinds or problem.outcome == "untested":
+        return problem
+    trace = result.trace if problem.outcome == "violated" else result.sim.trace
+    return replace(problem, trace=trace, case=case, finding=finding)
 
 
 def _limited(sweep: Sweep) -> Sweep:
@@ -334,7 +420,7 @@ def _exception(raised: BaseException, sim: Simulation | None = None) -> Problem:
     name = finding.name
     error = f"{name}: {finding.reason}".removesuffix(": ").removesuffix(".")
     if line := listing_line(raised):
-        sentence = f"The edited listing raised an exception {line} ({error})."
+        sentence = f"Your code raised an exception {line} ({error})."
         return Problem("raised", name, sentence, finding.traceback)
     if isinstance(raised, EndlessRun):
         busiest = raised.busiest
@@ -353,8 +439,7 @@ def _unfinished(case: Case, finding: Finding) -> Problem:
         return _stall(finding, "The system does some work.", finding.reason)
     for check in case.sweep.checks:
         if name_of(check) == finding.name:
-            statement = (inspect.getdoc(check) or finding.name).partition("\n\n")[0]
-            return _stall(finding, " ".join(statement.split()), finding.reason)
+            return _stall(finding, statement_of(check), finding.reason)
     return Problem("raised", finding.name, f"A message failed: {finding.reason}.")
 
 

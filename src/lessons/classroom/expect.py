@@ -3,30 +3,44 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from contextlib import suppress
 from copy import deepcopy
 from typing import TYPE_CHECKING, Any
 
+from lessons.classroom.explanation.values import Copier
+from lessons.classroom.explanation.wording import difference
+
 if TYPE_CHECKING:
     from lessons.trace import Trace
+
+AT_A_GLANCE = 50  # Characters.
 
 
 class CheckFailed(AssertionError):
     """An attempt did not behave as the exercise requires.
 
-    The three descriptions are Markdown, so put code and values in backticks.
+    The descriptions are Markdown, so put code and values in backticks.
 
     Args:
         given: The input or scenario.
         expected: The correct result or behaviour.
         actual: The result or behaviour of the attempt.
         trace: A run that shows the failure. The report plays it.
+        difference: The part of a long result that is wrong.
     """
 
     def __init__(
-        self, *, given: str, expected: str, actual: str, trace: Trace | None = None
+        self,
+        *,
+        given: str,
+        expected: str,
+        actual: str,
+        trace: Trace | None = None,
+        difference: str = "",
     ) -> None:
         super().__init__(
             f"- Input: {given}\n- Expected: {expected}\n- Actual: {actual}"
+            + (f"\n- **Difference:** {difference}" if difference else "")
         )
         self.trace = trace
 
@@ -47,7 +61,11 @@ def expect_equal(
     """
     if not is_equal(actual, expected):
         raise CheckFailed(
-            given=given, expected=_code(expected), actual=_code(actual), trace=trace
+            given=given,
+            expected=_code(expected),
+            actual=_code(actual),
+            trace=trace,
+            difference=_difference(actual, expected),
         )
 
 
@@ -80,6 +98,14 @@ def _has_wildcard(value: object) -> bool:
     if isinstance(value, dict):
         value = list(value.values())
     return isinstance(value, list | tuple) and any(map(_has_wildcard, value))
+
+
+def _difference(actual: object, expected: object) -> str:
+    """Say where two results differ, unless that can be seen at a glance."""
+    if max(len(repr(actual)), len(repr(expected))) > AT_A_GLANCE:
+        with suppress(Exception):  # An attempt can return anything.
+            return difference(*map(Copier().copy, (actual, expected)))
+    return ""
 
 
 def _code(value: object) -> str:

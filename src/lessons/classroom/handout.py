@@ -7,6 +7,7 @@ import json
 import re
 import sys
 from collections.abc import Iterator, Mapping
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
@@ -134,6 +135,11 @@ def _assess_quietly(exercise: Exercise, attempt: Any, seed: int) -> CheckReport:
     # Silence the streams themselves, since a log handler keeps the one it was given.
     with patch.object(sys.stdout, "write", len), patch.object(sys.stderr, "write", len):
         found = [] if untouched else assess(exercise, attempt, seed)
+    # Feedback must reveal neither the hidden inputs nor the code of a private check.
+    found = [
+        replace(each, printed="", location="" if each.is_indirect else each.location)
+        for each in found
+    ]
     return CheckReport(exercise, found, untouched, hint="")
 
 

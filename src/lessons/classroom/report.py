@@ -10,6 +10,7 @@ from lessons.chapters import full_name
 from lessons.classroom.attempt import Outcome
 from lessons.classroom.editing import edited_sections
 from lessons.classroom.exercise import Exercise, find
+from lessons.classroom.printed import printed_html, printed_text
 from lessons.classroom.show import highlight
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.markdown_html import phrase, prose
@@ -114,12 +115,16 @@ class CheckReport(Displayable):
             parts.insert(0, self._warning())
         if self.attempted:
             parts += [
-                f"  {_word(outcome)}  {outcome.claim}" for outcome in self.outcomes
+                f"  {_sign(outcome)} {_word(outcome)}  {outcome.claim}"
+                for outcome in self.outcomes
             ]
         if self.attempted and self.first_failure is not None:
-            parts.append(f"{self.first_failure.claim}: {self.first_failure.failure}")
+            parts.append(
+                f"Failed: {self.first_failure.claim}: {self.first_failure.failure}"
+            )
             if self.first_failure.location:
                 parts.append(self.first_failure.location)
+            parts += printed_text("this check", self.first_failure.printed)
         return "\n".join([*parts, *([self.hint] if self.hint else [])])
 
     def player(self) -> Player | None:
@@ -148,14 +153,18 @@ class CheckReport(Displayable):
             parts.insert(0, f'<p class="lesson-hint">{phrase(self._warning())}</p>')
         if self.attempted:
             checks = (
-                f"<li>{_word(outcome)}: {escape(outcome.claim)}</li>"
+                f'<li><span aria-hidden="true">{_sign(outcome)}</span> '
+                f"{_word(outcome)}: {escape(outcome.claim)}</li>"
                 for outcome in self.outcomes
             )
-            parts.append(f"<ul>{''.join(checks)}</ul>")
+            parts.append(f'<ul class="lesson-checks">{"".join(checks)}</ul>')
         if self.attempted and self.first_failure is not None:
             parts.append(_explained(self.first_failure))
             if self.first_failure.location:
                 parts.append(f"<pre>{escape(self.first_failure.location)}</pre>")
+            parts.append(printed_html("this check", self.first_failure.printed))
+        elif self and any(outcome.printed for outcome in self.outcomes):
+            parts.append("<p>What your code prints is shown only for a failure.</p>")
         if self.hint:
             parts.append(f'<div class="lesson-hint">{prose(self.hint)}</div>')
         return f'<div class="lesson-report">{"".join(parts)}</div>'
@@ -165,10 +174,14 @@ def _explained(outcome: Outcome) -> str:
     """Render a failure. A check's message is Markdown, but an exception's is not."""
     if outcome.foreign:
         return (
-            f"<p><strong>{escape(outcome.claim)}</strong>: "
+            f"<p>Failed: <strong>{escape(outcome.claim)}</strong>: "
             f"{escape(outcome.failure)}</p>"
         )
-    return prose(f"**{outcome.claim}**: {outcome.failure}")
+    return prose(f"Failed: **{outcome.claim}**: {outcome.failure}")
+
+
+def _sign(outcome: Outcome) -> str:
+    return "✓" if outcome.failure is None else "✗"
 
 
 def _word(outcome: Outcome) -> str:

@@ -15,6 +15,7 @@ from contextlib import contextmanager, redirect_stderr, redirect_stdout
 from types import ModuleType
 from typing import Any
 
+from lessons.classroom.attempt import ON_EXAMPLE
 from lessons.classroom.browser_limits import is_missing_server, missing_features
 from lessons.classroom.editing import LOAD_EXTENSION, MAGIC, run_listing
 from lessons.classroom.stopped import explain
@@ -55,7 +56,8 @@ class Cells:
             source: The cell's code. Top-level ``await`` is allowed.
             number: The cell's number on the page, used in tracebacks.
             on_progress: Called periodically with ``{"printed": text}`` while the
-                cell produces output, and with ``{"needed": number}`` for other cells.
+                cell produces output, with ``{"needed": number}`` for other cells, and
+                with ``{"example": claim}`` for each check of an exercise.
             above: The code of all earlier cells. Those that this cell needs run first,
                 and their outputs are discarded.
 
@@ -65,6 +67,7 @@ class Cells:
             so far may follow it.
         """
         outputs = Outputs(lambda printed: on_progress({"printed": printed}))
+        listener = ON_EXAMPLE.set(lambda claim: on_progress({"example": claim}))
         with (
             redirect_stdout(Printed(outputs, "stdout")),
             redirect_stderr(Printed(outputs, "stderr")),
@@ -86,6 +89,8 @@ class Cells:
                 outputs.problem({**problem, "why": sentence} if sentence else problem)
                 if player:
                     outputs.display(player)
+            finally:
+                ON_EXAMPLE.reset(listener)
         return outputs.all
 
     async def _prepare(

@@ -33,11 +33,13 @@ class Mark:
             player.
         text: The annotation.
         run: The index of the run, if the player has several.
+        flag: A few words on why this step matters most. Its button then stands out.
     """
 
     event: int | str
     text: str
     run: int = 0
+    flag: str = ""
 
 
 @dataclass(frozen=True, slots=True)
@@ -239,7 +241,9 @@ class PlayerData:
         splice(run)
         run["lines"] = self.lines(number)
         marks = [
-            {"event": mark.event, "text": mark.text} for mark in self.marks_of(number)
+            {"event": mark.event, "text": mark.text}
+            | ({"flag": mark.flag} if mark.flag else {})
+            for mark in self.marks_of(number)
         ]
         return {**run, "marks": marks}
 

@@ -33,6 +33,10 @@ MIN_CAUSES = 3  # The changes of state to caption, however many faults there are
 MAX_CAUSES = 8  # The changes of state to caption in a run without faults or results.
 PEOPLE = ("alice", "bob", "carol")  # Pictures show these names with a capital.
 YOUR_EDIT = "Your edit"
+BOOKS_WORDING = "The picture's wording was written for the book's code."
+CANNOT_DRAW = (
+    "The chapter's picture cannot draw this run, so only its events are shown."
+)
 NOT_TO_BLAME = "If this example shows a wrong design, it fails without your edit too."
 
 
@@ -71,6 +75,8 @@ def in_words(event: TraceEvent, told: str) -> str:
     """Give a subject to the narrator's description of an event, which may be ""."""
     words = (told or event.sentence()).replace("timer: ", "handles a timer: ")
     node = event.node
+    if isinstance(event, Delivered):
+        words = words.replace(f" from {event.sender}", f" from {actor(event.sender)}")
     if request := re.fullmatch(r"ask (\S+): (.+)", words):
         node = request[1]
         words = f"starts the operation “{request[2]}”"
@@ -122,8 +128,7 @@ def retold(
         drawn.document()
         return drawn
     plain = _narrated(replace(data, layout=["lanes"]))
-    note = "The chapter's picture cannot draw this run, so only its events are shown."
-    return replace(plain, caption=f"{plain.caption} {note}")
+    return replace(plain, caption=f"{plain.caption} {CANNOT_DRAW}")
 
 
 def _narrated(data: PlayerData) -> PlayerData:
@@ -142,6 +147,6 @@ def _narrated(data: PlayerData) -> PlayerData:
     elif violation:
         verdicts.append(NOT_TO_BLAME)
     if data.scenes:
-        verdicts.append("The picture's wording was written for the book's code.")
+        verdicts.append(BOOKS_WORDING)
     caption = " ".join(verdicts)
     return replace(data, title=title, caption=caption, marks=marks, opens_at=violation)

@@ -2,20 +2,26 @@
 
 from __future__ import annotations
 
-import sys
 from collections.abc import Callable, Container, Iterator
-from contextlib import suppress
+from contextlib import redirect_stdout, suppress
 from dataclasses import dataclass
 from inspect import CO_ASYNC_GENERATOR, CO_COROUTINE, CO_GENERATOR, getargvalues
+from io import StringIO
 from types import FrameType
 from typing import Any
 
-from lessons.classroom.explanation.steps import Reaction, Tracer, has_returned, tracing
+from lessons.classroom.explanation.quoting import written
+from lessons.classroom.explanation.steps import (
+    MAX_COPIED,
+    Reaction,
+    Tracer,
+    has_returned,
+    tracing,
+)
 from lessons.classroom.explanation.values import Copier, Record
-from lessons.node import render
+from lessons.classroom.printed import Printed
 from lessons.node.disk import Store
 
-MAX_COPIED = 150_000  # Values, after which a recording ends.
 MAX_RIVALS = 20  # Calls with the same input that are compared.
 WRITES = ("put", "delete", "write", "append", "truncate", "rename", "remove", "sync")
 
@@ -27,26 +33,37 @@ class Call:
     name: str
     arguments: dict[str, Any]
     reaction: Reaction
+    printed: str
 
     @property
     def input(self) -> tuple[str, str]:
         """Everything that the call was given, without the names of its parameters."""
-        return self.name, render(list(self.arguments.values()))
+        return self.name, written(list(self.arguments.values()))
 
 
 class CallRecorder:
-    """Records the calls of some functions of a module, in the order of their ends."""
+    """Records the calls of some functions of a module, in the order of their ends.
 
-    def __init__(self, module: str, names: Container[str]) -> None:
+    Attributes:
+        skip: The number of calls to leave out at the start.
+        seen: The number of calls so far, whether or not they were recorded.
+        missed: The number left out at the end, because the recording was full.
+    """
+
+    def __init__(self, module: str, names: Container[str], skip: int = 0) -> None:
+        self.skip = skip
+        self.seen = 0
+        self.missed = 0
         self.module = module
         self.names = names
         self.copier = Copier()
         self.calls: list[Call] = []
         self.disk: list[str] = []
+        self.output = StringIO()
 
     def record(self, run: Callable[[], object]) -> list[Call]:
         """Return the calls that ``run`` makes."""
-        with tracing(self._enter), suppress(Exception):
+        with tracing(self._enter), redirect_stdout(self.output), suppress(Exception):
             run()  # The calls up to an error are still valid.
         return self.calls
 
@@ -59,11 +76,13 @@ class CallRecorder:
             return None
         if code.co_flags & (CO_COROUTINE | CO_ASYNC_GENERATOR):
             return None  # Its result depends on more than its arguments.
-        if self.copier.copied > MAX_COPIED:
-            sys.settrace(None)
-            return None
         frame.f_trace_lines = False
-        return frame.f_trace or self._follower(frame)  # A generator has one already.
+        if frame.f_trace:  # A generator is resuming.
+            return frame.f_trace
+        self.seen += 1
+        self.missed += self.copier.copied > MAX_COPIED
+        is_wanted = self.seen > self.skip and not self.missed
+        return self._follower(frame) if is_wanted else _ignore
 
     def _note_write(self, frame: FrameType) -> None:
         disk, *arguments = _arguments(frame).values() or [None]
@@ -77,6 +96,7 @@ class CallRecorder:
         given = _arguments(frame)
         arguments = {name: copy(each) for name, each in given.items()}
         first_write = len(self.disk)
+        first_printed = self.output.tell()
         yielded: list[Any] = []
 
         def follow(frame: FrameType, event: str, value: Any) -> Tracer:
@@ -91,10 +111,19 @@ class CallRecorder:
             reaction = Reaction(_variables(arguments), _variables(after))
             reaction.results.append(result)
             reaction.operations = self.disk[first_write:]
-            self.calls.append(Call(code.co_qualname, arguments, reaction))
+            self.output.seek(first_printed)
+            printed = Printed()
+            printed.write(self.output.read())
+            self.calls.append(
+                Call(code.co_qualname, arguments, reaction, printed.take())
+            )
             return follow
 
         return follow
+
+
+def _ignore(frame: FrameType, event: str, value: object) -> Tracer:
+    return _ignore
 
 
 def _arguments(frame: FrameType) -> dict[str, Any]:

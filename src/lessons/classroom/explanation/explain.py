@@ -1,39 +1,44 @@
-"""Choose the step or the call with which to explain a violation."""
+"""Choose the step or the call with which to explain a violation or a stall."""
 
 from __future__ import annotations
 
 import re
 import sys
-from collections.abc import Iterable
+from collections.abc import Callable, Iterable, Set
 from contextlib import suppress
 from dataclasses import dataclass, replace
 from itertools import islice
 from typing import NamedTuple
 
 from lessons.chapters import listing_module
-from lessons.check import Counterexample
-from lessons.check.sweeps import Case, judge
 from lessons.classroom.differences import line_diff
-from lessons.classroom.editing import edited_sections, original_code, versions
+from lessons.classroom.editing import edited_sections, versions
 from lessons.classroom.explanation.calls import Call, CallRecorder, differing_calls
+from lessons.classroom.explanation.quoting import (
+    MAX_VALUE,
+    as_code,
+    has_content,
+    is_short,
+    quoted,
+    written,
+)
 from lessons.classroom.explanation.replay import Replay, functions_of
 from lessons.classroom.explanation.steps import Reaction, Step, differences
 from lessons.classroom.explanation.values import Copier
 from lessons.classroom.explanation.wording import (
     contrast,
-    is_short,
     joined,
     only_timers_differ,
-    quoted,
 )
-from lessons.trace.events import Fired
+from lessons.trace.events import Delivered, Fired
 from lessons.viz import Style
 from lessons.viz.narration import Narrator
 from lessons.viz.retelling import actor, in_words
 
 MAX_CANDIDATES = 30
 SMALL_EDIT = 6  # Removed and added lines.
-MAX_FACTS = 3
+MAX_FACTS = 5
+MAX_ARGUMENT = 60  # Characters.
 MAX_FACT = 40  # Characters.
 
 
@@ -47,6 +52,7 @@ class Explanation:
         books: What the book's code does.
         event: The index of the input in the failing run, or None for a call.
         book_event: Its index in the book's run, if that run is the same up to there.
+        printed: What the reader's code printed in that step or call.
     """
 
     situation: str
@@ -54,6 +60,7 @@ class Explanation:
     books: str
     event: int | None = None
     book_event: int | None = None
+    printed: str = ""
 
     def __str__(self) -> str:
         return f"{self.situation} Your code {self.yours}. The book's code {self.books}."
@@ -61,23 +68,30 @@ class Explanation:
 
 def explain_run(replay: Replay, style: Style) -> Explanation | None:
     """Describe the step that decided a failing run, or else its first difference."""
-    yours, saved, books = replay.steps()
-    first = _first(differences(yours, books), style)
-    found = _first(differences(yours, saved), style)
-    if found is None or only_timers_differ(found.yours.reaction, found.books.reaction):
-        # A result may go only to the scenario's own code, whose fields are left out.
-        ends = (
-            [replace(s, reaction=s.returned) for s in run] for run in (yours, saved)
-        )
-        found = _first(differences(*ends), style) or found or first
+    first = _clearest(*replay.first_steps(), style)
+    if first is None:  # A long run may not have been recorded that far.
+        first = _clearest(*replay.diverging_steps(), style)
+    decisive = replay.decisive_steps()
+    found = (_clearest(*decisive, style) if decisive else None) or first
     if found is None:
         return None
+    if first and replay.is_stall and first.words == found.words:
+        found = first  # The decisive step is only the last retry before the deadline.
     step, _, words = found
     book_event = None
-    if first and first.yours is step:
+    if first and first.yours.cause.index == step.cause.index:
         book_event = first.books.cause.index
     situation = _situation(step, style) + _circumstances(step, replay.chapter)
-    return Explanation(situation, *words, step.cause.index, book_event)
+    return Explanation(situation, *words, step.cause.index, book_event, step.printed)
+
+
+def _clearest(yours: list[Step], books: list[Step], style: Style) -> Difference | None:
+    found = _first(differences(yours, books), style)
+    if found and not only_timers_differ(found.yours.reaction, found.books.reaction):
+        return found
+    # A result may go only to the scenario's own code, whose fields are left out.
+    ends = ([replace(s, reaction=s.returned) for s in run] for run in (yours, books))
+    return _first(differences(*ends), style) or found
 
 
 class Difference(NamedTuple):
@@ -109,21 +123,25 @@ def _situation(step: Step, style: Style) -> str:
     if not isinstance(cause, Fired):  # A timer's name leads to the code that runs.
         with suppress(Exception):  # The chapter's wording may not suit an edit.
             told = Narrator((), style, {}).describe(cause)
+    if isinstance(cause, Delivered) and len(in_words(cause, told)) > MAX_VALUE:
+        told = f"receives `{type(cause.message).__name__}` from {cause.sender}"
     return f"At {cause.time:.3f} s, {in_words(cause, told)}."
 
 
 def _circumstances(step: Step, chapter: str) -> str:
     """Give the values of the fields that the changed lines mention.
 
-    A message's label may omit the very field whose test the reader has removed.
+    A message's label may omit the very field whose test the reader has removed. For a
+    larger edit, or a function written from scratch, give the message's fields.
     """
     changed = re.findall(r"(?m)^[-+].*", line_diff(*versions(chapter)))
-    if len(changed) > SMALL_EDIT:
-        return ""
     mentioned = re.findall(r"(self)?\.(\w+)", "\n".join(changed))
     message = Copier().copy(getattr(step.cause, "message", None))
+    fields = dict(getattr(message, "items", ()))
+    if len(changed) > SMALL_EDIT:
+        mentioned = [("", name) for name in fields]
     sources = {
-        "the message": ("", dict(getattr(message, "items", ()))),
+        "the message": ("", fields),
         actor(step.node): ("self", step.reaction.before),
     }
     clauses = []
@@ -133,6 +151,7 @@ def _circumstances(step: Step, chapter: str) -> str:
             for name, value in values.items()
             if (owner, name) in mentioned
             and name not in ("disk", "name")
+            and has_content(value)
             and len(quoted(value)) <= MAX_FACT
         ]
         clauses += [f"{subject} has {joined(facts[:MAX_FACTS])}"] if facts else []
@@ -140,40 +159,55 @@ def _circumstances(step: Step, chapter: str) -> str:
 
 
 def explain_input(
-    chapter: str, trial: Case | Counterexample, original: Case | Counterexample
+    chapter: str, on_edit: Callable[[], object], on_book: Callable[[], object]
 ) -> Explanation | None:
     """Describe a call to which the two versions give different results.
 
     Args:
         chapter: The chapter, as ``part/chapter``.
-        trial: The check that the edit fails.
-        original: The same check, as the unedited chapter declares it.
+        on_edit: Runs the check that the edit fails.
+        on_book: Runs the same check, with the same input, on the book's code.
     """
     module = listing_module(chapter)
     functions = dict(functions_of(sys.modules[module], module)).keys()
     edited = functions & set(edited_sections(chapter))
-    for names in filter(None, (edited, functions)):
-        mine, other = (CallRecorder(module, names) for _ in range(2))
-        yours = mine.record(lambda: _run(trial))
-        with original_code(chapter):
-            books = other.record(lambda: _run(original))
+
+    def compare(names: Set[str], skip: int) -> Explanation | None:
+        mine, other = (CallRecorder(module, names, skip) for _ in range(2))
+        yours = mine.record(on_edit)
+        if mine.missed and not skip:  # The failing input is the last one.
+            late = compare(names, mine.seen - max(1, len(yours) // 3))
+            if late:
+                return late
+        books = other.record(on_book)
         for call, rival in islice(differing_calls(yours, books), MAX_CANDIDATES):
             both = [call.reaction, rival.reaction]
             if call.reaction.results != rival.reaction.results:  # That says enough.
                 both = [Reaction({}, {}, results=each.results) for each in both]
             if words := contrast(both[0], both[1], Style()):
-                return Explanation(_called(call), *words)
-    return None
+                when = "Earlier in this check" if mine.missed else "In this check"
+                return Explanation(
+                    f"{when}, {_called(call)}.", *words, printed=call.printed
+                )
+        return None
 
-
-def _run(trial: Case | Counterexample) -> object:
-    return judge(trial) if isinstance(trial, Case) else trial.verdict(trial.correct)
+    return (compare(edited, 0) if edited else None) or compare(functions, 0)
 
 
 def _called(call: Call) -> str:
     arguments = {k: v for k, v in call.arguments.items() if k != "cls"}
     if call.name.endswith(".__init__"):
         arguments.pop("self", None)
-    shown = [f"`{k}` = {quoted(v)}" for k, v in arguments.items() if is_short(v)]
+    shown = [
+        f"`{name}` = {_argument(value)}"
+        for name, value in arguments.items()
+        if is_short(value) and has_content(value)
+    ]
     given = f" with {joined(shown)}" if shown else ""
-    return f"In this check, `{call.name}` is called{given}."
+    return f"`{call.name}` is called{given}"
+
+
+def _argument(value: object) -> str:
+    """Give an argument exactly if it fits, because its last digit may be the point."""
+    exact = written(value)
+    return as_code(exact) if len(exact) <= MAX_ARGUMENT else quoted(value)

@@ -10,8 +10,9 @@ from __future__ import annotations
 import sys
 from bisect import bisect_left
 from collections.abc import Callable, Iterator
+from contextlib import redirect_stdout
 from dataclasses import dataclass, replace
-from functools import wraps
+from functools import cached_property, partial, wraps
 from inspect import unwrap
 from itertools import count
 from math import inf
@@ -29,13 +30,42 @@ from lessons.check.sweeps.verdict import (
 )
 from lessons.classroom.editing import edited_sections, original_code
 from lessons.classroom.explanation.steps import Recorder, Step, tracing
-from lessons.classroom.explanation.values import translated
+from lessons.classroom.explanation.values import shared_length, translated
+from lessons.classroom.printed import Printed
 from lessons.sim import Simulation
 from lessons.sim.machine import Machine
+from lessons.trace.decode import Decoder
 
 MARGIN = 1.1  # A replay goes on for longer, because a violation may only come later.
 MAX_BISECTED = 5000  # Events. A bisection takes about a dozen replays.
+MAX_BISECTED_STALL = 2000  # The search has already spent longer on a stall.
+LEAD = 40  # The steps to record before the first difference that a trace shows.
 Hook = Callable[[Machine], None]
+Run = Callable[[Hook], CaseResult]
+
+
+class Outline:
+    """A run, with those facts about its steps that cost little to collect.
+
+    Attributes:
+        nodes: The node that took each step.
+        events: The number of events up to the end of each step.
+        result: The result of the run.
+        printed: The last lines that it printed.
+    """
+
+    def __init__(self, run: Run) -> None:
+        self.nodes: list[str] = []
+        self.events: list[int] = []
+        self._decoder = Decoder()
+        with redirect_stdout(Printed()) as printed:
+            self.result = run(self._note)
+        self.printed = printed.take()
+
+    def _note(self, machine: Machine) -> None:
+        self._decoder.follow(machine.world.kernel.log)
+        self.nodes.append(machine.name)
+        self.events.append(len(self._decoder.events))
 
 
 @dataclass(frozen=True)
@@ -45,14 +75,16 @@ class Replay:
     Attributes:
         chapter: The chapter, as ``part/chapter``.
         case: The case, which may have been shrunk.
-        finding: The violation in it.
+        finding: The violation or the stall in it.
         original: The same sweep and seed, as the unedited chapter declares them.
+        is_stall: Whether the failure is a lack of progress.
     """
 
     chapter: str
     case: Case
     finding: Finding
     original: Case
+    is_stall: bool = False
 
     def on_book(self, hook: Hook | None = None) -> CaseResult:
         """Run the case on the book's code, calling ``hook`` after each step."""
@@ -96,35 +128,66 @@ class Replay:
             for function, yours, _ in functions:
                 function.__code__ = yours
 
+    @cached_property
+    def yours(self) -> Outline:
+        """The run on the reader's code."""
+        return Outline(partial(self.switched, inf))
+
+    @cached_property
+    def books(self) -> CaseResult:
+        """The run on the book's code."""
+        return self.on_book()
+
     def is_faithful(self) -> bool:
         """Return whether the reader's own code fails a replay in the same way."""
-        return self.switched(inf).finding == self.finding
+        return self.yours.result.finding == self.finding
 
-    def steps(self) -> tuple[list[Step], list[Step], list[Step]]:
-        """Return the steps of the reader's run, a late switch's and the book's."""
-        edited = edited_sections(self.chapter)
-        yours, saved, books = (Recorder(edited) for _ in range(3))
-        with tracing(yours.follow):
-            self.switched(inf, yours)
-        with tracing(books.follow):
-            expected = self.on_book(books).trace.lines()
+    def first_steps(self) -> tuple[list[Step], list[Step]]:
+        """Return the steps of the reader's run and the book's, from the start."""
+        return self._steps(self.on_book, 0)
+
+    def diverging_steps(self) -> tuple[list[Step], list[Step]]:
+        """Return the same, from shortly before the two traces first differ."""
+        lines = (run.trace.lines() for run in (self.yours.result, self.books))
+        shared = shared_length(*lines)
+        step = bisect_left(self.yours.events, shared)
+        return self._steps(self.on_book, max(0, step - LEAD))
+
+    def decisive_steps(self) -> tuple[list[Step], list[Step]] | None:
+        """Return the reader's steps and a late switch's, if a bisection is possible."""
+        if self.finding.events > (
+            MAX_BISECTED_STALL if self.is_stall else MAX_BISECTED
+        ):
+            return None
         # Replacing functions does not undo a changed constant or class.
         early = self.switched(0)
-        can_switch = early.finding is None and early.trace.lines() == expected
-        if not can_switch or self.finding.events > MAX_BISECTED:
-            return yours.steps, books.steps, books.steps
+        if early.finding or early.trace.lines() != self.books.trace.lines():
+            return None
         too_late = bisect_left(
-            range(len(yours.steps)),
+            range(len(self.yours.nodes)),
             True,
             lo=1,
             key=lambda steps: self.switched(steps).finding is not None,
         )
-        with tracing(saved.follow):
-            self.switched(too_late - 1, saved)
-        return yours.steps, saved.steps, books.steps
+        return self._steps(partial(self.switched, too_late - 1), too_late - 1)
+
+    def _steps(self, other: Run, start: int) -> tuple[list[Step], list[Step]]:
+        """Record the reader's run and another, which are the same before a step."""
+        # Each node's last step before that one provides its earlier variables.
+        last = {node: step for step, node in enumerate(self.yours.nodes[:start])}
+        skipped = set(range(start)) - set(last.values())
+        first = self.yours.events[start - 1] if start else 0
+
+        def record(run: Run) -> list[Step]:
+            recorder = Recorder(edited_sections(self.chapter), skipped)
+            with tracing(recorder.follow), redirect_stdout(recorder.printed):
+                run(recorder)
+            return [step for step in recorder.steps if step.cause.index >= first - 1]
+
+        return record(partial(self.switched, inf)), record(other)
 
     def _run(self, case: Case, hook: Hook | None) -> CaseResult:
-        """Judge only safety, because a shrunk case may leave no time for progress."""
+        builds = count()
 
         def after_step(machine: Machine) -> None:
             if hook and machine.process:
@@ -134,9 +197,13 @@ class Replay:
         @wraps(case.sweep.build)
         def build(seed: int | str, **parameters: Any) -> Simulation:
             sim = case.sweep.build(seed, **parameters)
-            sim.world.after_step = after_step
+            if next(builds) == 0:  # To confirm idleness, judge makes further runs.
+                sim.world.after_step = after_step
             return sim
 
+        if self.is_stall:
+            return judge(replace(case, sweep=replace(case.sweep, build=build)))
+        # Judge only safety, because a shrunk case may leave no time for progress.
         checks = list(map(only_for_safety, case.sweep.checks))
         until = case.end
         time = self.finding.time

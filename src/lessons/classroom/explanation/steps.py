@@ -11,10 +11,12 @@ from collections.abc import Callable, Container, Iterable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass, field
 from dis import opname
+from itertools import count
 from types import FrameType
 from typing import Any
 
 from lessons.classroom.explanation.values import Copier
+from lessons.classroom.printed import Printed
 from lessons.node import render
 from lessons.sim.event_loop import ACTION, NUMBER, TIME
 from lessons.sim.machine import Machine
@@ -30,6 +32,7 @@ from lessons.trace.events import (
     TraceEvent,
 )
 
+MAX_COPIED = 150_000  # Values, after which a recording ends.
 UNSYNCED = "leaves a write to its disk unsynced"
 SYNCED = "syncs its disk"
 EARLY = "sends before the sync has finished"
@@ -93,15 +96,30 @@ class Step:
     input: object
     reaction: Reaction
     returned: Reaction  # Only the results of the edited functions that ended in it.
+    printed: str
+
+
+class RecordingFull(Exception):
+    """Ends a run whose remaining steps would take too long to record."""
 
 
 class Recorder:
-    """Collects the ``steps`` of a run, if it is called after each of them."""
+    """Collects the ``steps`` of a run, if it is called after each of them.
 
-    def __init__(self, functions: Container[str]) -> None:
+    Args:
+        functions: The names of the edited functions.
+        skipped: The numbers, from 0, of the steps to leave out.
+    """
+
+    def __init__(self, functions: Container[str], skipped: Container[int] = ()) -> None:
         self.functions = functions
+        self.skipped = skipped
+        self.numbers = count()
         self.returned: list[Any] = []
-        self.copy = Copier().copy
+        self.printed = Printed()
+        self.copier = Copier()
+        self.copy = self.copier.copy
+        self.copy_result = Copier().copy  # Not counted, as its step may be skipped.
         self.steps: list[Step] = []
         self.decoder = Decoder()
         self.variables: dict[str, dict[str, Any]] = {}
@@ -111,6 +129,13 @@ class Recorder:
     def __call__(self, machine: Machine) -> None:
         """Record the step that a machine has just taken."""
         events = self.decoder.follow(machine.world.kernel.log)
+        printed = self.printed.take()
+        returned = Reaction({}, {}, results=self.returned)
+        self.returned = []
+        if next(self.numbers) in self.skipped:
+            return
+        if self.copier.copied > MAX_COPIED:
+            raise RecordingFull
         own = [event for event in events if event.node == machine.name]
         causes = [each for each in own if isinstance(each, Delivered | Fired | Started)]
         if not causes or machine.process is None:
@@ -130,9 +155,7 @@ class Recorder:
         match self.decoder.events[cause.index - 1]:
             case Faulted(name="ask", args={"client": machine.name}) as request:
                 cause = request
-        returned = Reaction({}, {}, results=self.returned)
-        self.returned = []
-        self.steps.append(Step(machine.name, cause, given, reaction, returned))
+        self.steps.append(Step(machine.name, cause, given, reaction, returned, printed))
 
     def follow(self, frame: FrameType, event: str, value: Any) -> Tracer | None:
         """Note the results of the edited functions. Pass this to ``tracing``."""
@@ -140,7 +163,7 @@ class Recorder:
             return None
         frame.f_trace_lines = False
         if event == "return" and has_returned(frame):
-            self.returned.append(self.copy(value))
+            self.returned.append(self.copy_result(value))
         return self.follow
 
     def _add_events(self, reaction: Reaction, events: Iterable[TraceEvent]) -> None:

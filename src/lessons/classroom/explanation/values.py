@@ -4,7 +4,7 @@ from __future__ import annotations
 
 import sys
 from collections import deque
-from collections.abc import Mapping, Set, ValuesView
+from collections.abc import Mapping, Sequence, Set, ValuesView
 from dataclasses import dataclass, fields, is_dataclass
 from enum import Enum
 from fractions import Fraction
@@ -140,3 +140,9 @@ def translated(value: Any) -> Any:
     for name, item in found.items():
         object.__setattr__(rebuilt, name, translated(item))
     return rebuilt
+
+
+def shared_length(one: Sequence[Any], other: Sequence[Any]) -> int:
+    """Return the number of items with which both sequences begin."""
+    most = min(len(one), len(other))
+    return next((index for index in range(most) if one[index] != other[index]), most)

@@ -2,24 +2,21 @@
 
 from __future__ import annotations
 
-import re
-from ast import literal_eval
 from collections.abc import Iterator, Sequence
 from contextlib import suppress
 from dataclasses import replace
 from itertools import chain, islice, zip_longest
 from typing import Any
 
-from lessons.classroom.explanation.steps import SYNCED, Reaction, Send
+from lessons.classroom.explanation.quoting import has_content, is_short, quoted, written
+from lessons.classroom.explanation.steps import EARLY, SYNCED, Reaction, Send
 from lessons.classroom.explanation.values import Record, translated
-from lessons.node import render
 from lessons.viz import Style
 from lessons.viz.retelling import actor
 
-MAX_VALUE = 110  # Characters.
 MAX_PHRASES = 4  # About variables, and as many about messages.
 ABSENT = Record("absent")
-BYTES = re.compile(r"""\bb('(?:[^'\\]|\\.)*'|"(?:[^"\\]|\\.)*")""")
+COLLECTIONS = {list: "list", tuple: "tuple", frozenset: "set"}
 
 
 def contrast(yours: Reaction, books: Reaction, style: Style) -> tuple[str, str] | None:
@@ -28,7 +25,7 @@ def contrast(yours: Reaction, books: Reaction, style: Style) -> tuple[str, str] 
     theirs = _phrases(books, yours, style)
     if mine == theirs or _is_only_a_sync(yours, books):
         return None
-    return _clause(mine, yours), _clause(theirs, books)
+    return _clause(mine, yours, books), _clause(theirs, books, yours)
 
 
 def _is_only_a_sync(one: Reaction, other: Reaction) -> bool:
@@ -41,10 +38,14 @@ def _is_only_a_sync(one: Reaction, other: Reaction) -> bool:
     return same and [*one.disk, *other.disk] == [SYNCED]
 
 
-def _clause(phrases: list[str], reaction: Reaction) -> str:
-    if reaction == Reaction({}, reaction.before):
-        return "does nothing"
-    return joined(phrases, ", and ") or "does only what both versions do"
+def _clause(phrases: list[str], own: Reaction, other: Reaction) -> str:
+    if phrases:
+        return joined(phrases, ", and ")
+    if EARLY in other.disk and SYNCED in own.disk:
+        return "sends after the sync"
+    if other.disk and not own.disk:
+        return "does not write to its disk"
+    return "sets no such timer" if only_timers_differ(own, other) else "does not"
 
 
 def _phrases(own: Reaction, other: Reaction, style: Style) -> list[str]:
@@ -58,8 +59,9 @@ def _phrases(own: Reaction, other: Reaction, style: Style) -> list[str]:
     phrases += [*disk, *_operations(own.operations, other.operations)]
     phrases += islice(_sends(own.sends, other.sends, style), MAX_PHRASES)
     if own.results != other.results:
-        results = [_result(each, other.results) for each in own.results[:MAX_PHRASES]]
-        phrases += results or ["returns no result yet"]
+        pairs = zip_longest(own.results, other.results, fillvalue=ABSENT)
+        results = (_result(ours, theirs) for ours, theirs in pairs if ours != theirs)
+        phrases += dict.fromkeys(islice(results, MAX_PHRASES))
     if own.timers != other.timers and only_timers_differ(own, other):
         extra = [timer for timer in own.timers if timer not in other.timers]
         phrases += extra[:MAX_PHRASES] if own.timers else ["sets no timer"]
@@ -80,10 +82,48 @@ def only_timers_differ(one: Reaction, other: Reaction) -> bool:
     return one == replace(other, timers=one.timers)
 
 
-def _result(value: Any, others: Sequence[Any]) -> str:
-    if others and not (is_short(value) and is_short(others[0])):
-        return f"returns a result with {_details('result', value, others[0])}"
-    return f"returns {quoted(value)}"
+def _result(value: Any, other: Any) -> str:
+    if value is ABSENT:
+        return "returns no result yet"
+    if _is_divisible(value, other) and not (is_short(value) and is_short(other)):
+        return f"returns a `result` in which {_details('result', value, other)}"
+    return f"returns {_summary(value, other)}"
+
+
+def _summary(value: Any, other: Any) -> str:
+    """Quote a value, or say how a long collection differs from another."""
+    if type(value) not in COLLECTIONS or is_short(value):
+        return quoted(value, other)
+    whole = f"a {COLLECTIONS[type(value)]} of {len(value)}"
+    if type(other) is not type(value):
+        return whole
+    if extra := _extra(value, other):
+        return f"{whole}, including {extra}"
+    missing = _extra(other, value)
+    return f"{whole}, without {missing}" if missing else quoted(value, other)
+
+
+def difference(actual: Any, expected: Any) -> str:
+    """Name the parts in which a result is wrong, or return "" if all of it is."""
+    phrases = []
+    leaves = _leaves("", ABSENT, actual, expected)
+    for path, _, found, wanted in islice(leaves, MAX_PHRASES):
+        part = f"`{path.lstrip('.')}`" if path else "the result"
+        if found is ABSENT:
+            phrases.append(f"{part} is missing")
+        elif wanted is ABSENT:
+            phrases.append(f"{part} should not be there")
+        elif type(found) is type(wanted) and type(found) in COLLECTIONS:
+            missing, extra = _extra(wanted, found), _extra(found, wanted)
+            faults = [f"lacks {missing}"] if missing else []
+            faults += [f"has an extra {extra}"] if extra else []
+            phrases.append(
+                f"{part} {joined(faults, ', and ') or 'is in another order'}"
+            )
+        elif path:
+            instead = f"{quoted(found, wanted)} instead of {quoted(wanted, found)}"
+            phrases.append(f"{part} is {instead}")
+    return "; ".join(phrases)
 
 
 def _changes(names: Sequence[str], own: Reaction, other: Reaction) -> list[str]:
@@ -94,9 +134,11 @@ def _changes(names: Sequence[str], own: Reaction, other: Reaction) -> list[str]:
         for name in names
     )
     leaves = list(islice(found, MAX_PHRASES))
-    phrases = [_change(path, old, new) for path, old, new in leaves if old != new]
-    if kept := [f"`{path}`" for path, old, new in leaves if old == new]:
-        is_unset = all(new is ABSENT for _, old, new in leaves if old == new)
+    phrases = [
+        _change(path, old, new, rival) for path, old, new, rival in leaves if old != new
+    ]
+    if kept := [f"`{path}`" for path, old, new, _ in leaves if old == new]:
+        is_unset = all(new is ABSENT for _, old, new, _ in leaves if old == new)
         phrases.append(
             f"does not {'set' if is_unset else 'change'} {joined(kept, ' or ')}"
         )
@@ -105,30 +147,32 @@ def _changes(names: Sequence[str], own: Reaction, other: Reaction) -> list[str]:
 
 def _leaves(
     path: str, old: Any, new: Any, other: Any
-) -> Iterator[tuple[str, Any, Any]]:
-    """Yield the path, old value and new value of each part where ``other`` differs."""
+) -> Iterator[tuple[str, Any, Any, Any]]:
+    """Yield the path and the three values of each part where ``other`` differs."""
     if new == other:
         return
-    ours, theirs = _parts(new), _parts(other)
     if _insertion(old, new) or _insertion(old, other) or not _is_divisible(new, other):
-        yield path, old, new
+        yield path, old, new, other
         return
-    earlier = _parts(old)
+    earlier, ours, theirs = map(_parts, (old, new, other))
     keys = list(ours)
     if keys != list(theirs):  # Both versions' phrases must be about the same parts.
-        keys = sorted(ours | theirs, key=lambda key: (len(key), key))
+        keys = sorted(ours | theirs, key=lambda key: (len(written(key)), written(key)))
+    keys = [key for key in keys if ours.get(key, ABSENT) != theirs.get(key, ABSENT)]
     for key in keys:
+        index = quoted(key, *keys[:MAX_PHRASES]).strip("`")
+        step = f".{key}" if isinstance(new, Record) else f"[{index}]"
         parts = (each.get(key, ABSENT) for each in (earlier, ours, theirs))
-        yield from _leaves(path + key, *parts)
+        yield from _leaves(path + step, *parts)
 
 
-def _insertion(old: Any, new: Any) -> str:
+def _insertion(old: Any, new: Any, *rivals: Any) -> str:
     """Describe the one item that a list has gained before its end, or return ""."""
     if isinstance(old, list) and isinstance(new, list):
         for index, (was, item) in enumerate(zip(old, new, strict=False)):
             if was != item:
                 is_shifted = old[index:] == new[index + 1 :]
-                return f"{quoted(item)} at index {index}" if is_shifted else ""
+                return f"{quoted(item, *rivals)} at index {index}" if is_shifted else ""
     return ""
 
 
@@ -143,44 +187,58 @@ def _is_divisible(one: Any, other: Any) -> bool:
     return False
 
 
-def _parts(value: Any) -> dict[str, Any]:
+def _parts(value: Any) -> dict[Any, Any]:
     match value:
         case Record():
-            return {f".{name}": item for name, item in value.items}
+            return dict(value.items)
         case dict():
-            return {f"[{_text(key)}]": item for key, item in value.items()}
+            return value
         case [*items]:
-            return {f"[{index}]": item for index, item in enumerate(items)}
+            return dict(enumerate(items))
     return {}
 
 
-def _change(path: str, old: Any, new: Any) -> str:
+def _change(path: str, old: Any, new: Any, other: Any) -> str:
     name = f"`{path}`"
     if new is ABSENT:
         return f"deletes {name}"
-    if inserted := _insertion(old, new):
-        return f"inserts {inserted} of {name}"
-    if type(old) is type(new) and isinstance(new, list | tuple | frozenset):
+    if type(old) is type(new) and type(new) in COLLECTIONS:
+        rivals = _surplus(other, new)[:MAX_PHRASES] if type(other) is type(new) else []
+        if inserted := _insertion(old, new, *rivals):
+            return f"inserts {inserted} of {name}"
         is_pair = isinstance(new, tuple) and len(old) == len(new)
-        added, removed = _extra(new, old), _extra(old, new)
+        added, removed = _extra(new, old, *rivals), _extra(old, new, *rivals)
         phrases = [f"removes {removed} from {name}"] if removed else []
         phrases += [f"adds {added} to {name}"] if added else []
-        if phrases and not is_pair:
+        # Of many items, only the first is named, and both versions may share that one.
+        is_clear = other == old or is_short(
+            _surplus(new, old)[1:] + _surplus(old, new)[1:]
+        )
+        if phrases and is_clear and not is_pair:
             return joined(phrases)
-    if old is ABSENT or not is_short(old):
-        return f"sets {name} to {quoted(new)}"
-    return f"changes {name} from {quoted(old)} to {quoted(new)}"
+    if not has_content(new):
+        return f"sets {name} to a new `{new.kind}`"
+    if not has_content(old) or not is_short(old) or not is_short(new):
+        return f"sets {name} to {_summary(new, other)}"
+    return f"changes {name} from {quoted(old, new)} to {quoted(new, old, other)}"
 
 
-def _extra(items: Any, others: Any) -> str:
-    """Describe the items that ``others`` lacks, or has fewer of."""
-    left = sorted(items, key=render) if isinstance(items, frozenset) else list(items)
+def _surplus(items: Any, others: Any) -> list[Any]:
+    """Return the items that ``others`` lacks, or has fewer of."""
+    left = sorted(items, key=written) if isinstance(items, frozenset) else list(items)
     for item in others:
         with suppress(ValueError):
             left.remove(item)
-    if len(left) > 1 and not is_short(left):
-        return f"{quoted(left[0])} and {len(left) - 1} more"
-    return joined([quoted(item) for item in left])
+    return left
+
+
+def _extra(items: Any, others: Any, *rivals: Any) -> str:
+    """Describe the surplus of some items over others."""
+    left = _surplus(items, others)
+    rivals = (*rivals, *_surplus(others, items)[:MAX_PHRASES])
+    if not is_short(left[1:]):
+        return f"{quoted(left[0], *rivals)} and {len(left) - 1} more"
+    return joined([quoted(item, *rivals) for item in left])
 
 
 def _sends(own: list[Send], others: list[Send], style: Style) -> Iterator[str]:
@@ -198,7 +256,8 @@ def _sends(own: list[Send], others: list[Send], style: Style) -> Iterator[str]:
         words = _label(send, style)
         for rival in rivals:
             if rival.to == send.to and _label(rival, style) == words:
-                words += f" (with {_details('', send.content, rival.content)})"
+                words += f" (in which {_details('', send.content, rival.content)})"
+                break
         receivers.setdefault(words, []).append(send.to)
     for words, names in receivers.items():
         yield f"sends {words} to {joined(list(map(actor, names)))}"
@@ -207,16 +266,12 @@ def _sends(own: list[Send], others: list[Send], style: Style) -> Iterator[str]:
 def _details(name: str, value: Any, other: Any) -> str:
     """Describe the parts of a value in which another differs from it."""
     phrases = []
-    for path, theirs, ours in islice(_leaves(name, other, value, other), MAX_PHRASES):
-        part = f"`{path.lstrip('.')}`"
-        if ours is ABSENT:
-            phrases.append(f"no {part}")
-        elif isinstance(ours, list | tuple | frozenset) and not is_short(ours):
-            extra = _extra(ours, theirs) if type(ours) is type(theirs) else ""
-            including = f", including {extra}" if extra else ""
-            phrases.append(f"{part} of length {len(ours)}{including}")
-        else:
-            phrases.append(f"{part} = {quoted(ours)}")
+    for path, _, ours, theirs in islice(
+        _leaves(name, other, value, other), MAX_PHRASES
+    ):
+        state = "absent" if ours is ABSENT else _summary(ours, theirs)
+        subject = f"`{path.lstrip('.')}`" if path else "the message"
+        phrases.append(f"{subject} is {state}")
     return joined(phrases)
 
 
@@ -227,32 +282,6 @@ def _label(send: Send, style: Style) -> str:
     if is_short(send.content):
         return quoted(send.content)
     return f"`{type(send.message).__name__}`"
-
-
-def _text(value: Any) -> str:
-    """Format a value, showing only the start of a hash or of other binary data."""
-
-    def abbreviate(found: re.Match[str]) -> str:
-        if "\\x" not in found[0]:
-            return found[0]
-        with suppress(SyntaxError, ValueError):  # It was only a part of a string.
-            data = literal_eval(found[0])
-            return f"<{len(data)} bytes: {data[:4].hex()}{'…' * (len(data) > 4)}>"
-        return found[0]
-
-    text = BYTES.sub(abbreviate, render(value)).replace("`", "'")
-    return re.sub(r"'([0-9a-f]{6})[0-9a-f]{26,}", r"'\1…", text)
-
-
-def is_short(value: Any) -> bool:
-    """Return whether a value can be shown in full."""
-    return len(_text(value)) <= MAX_VALUE
-
-
-def quoted(value: Any) -> str:
-    """Format a value as code in Markdown, and cut it if it is long."""
-    text = _text(value)
-    return f"`{text[:MAX_VALUE]}{'…' * (len(text) > MAX_VALUE)}`"
 
 
 def joined(phrases: Sequence[str], last: str = " and ") -> str:

@@ -3,7 +3,7 @@
 import { button, html } from "./dom.js";
 import { editorOf } from "./editor.js";
 import { edits } from "./edits.js";
-import { allShown, bringToLife } from "./outputs.js";
+import { allShown, bringToLife, isInSight } from "./outputs.js";
 import { markSolved } from "./progress.js";
 
 // Features that a cell may need but a browser cannot provide.
@@ -22,6 +22,7 @@ export class Cell {
   isWaiting = false; // Python may be keeping a listing that it refused, to try it again with the next one
   placeholder = null; // keeps its place in the text while it is in the lab
   lacking = false; // it needs a feature that the browser lacks
+  example = ""; // the check of an exercise that is running
   unsaved = null; // the warning that storage lacks the reader's version
 
   constructor(element, page, before) {
@@ -195,6 +196,7 @@ export class Cell {
   async run(above = []) {
     const { text, number } = this;
     this.failed = this.lacking = this.isWaiting = false;
+    this.clearReport();
     try {
       const payload = { cell: number, source: this.source(text), above: above.map((cell) => cell.source()) };
       this.finish(await this.request(payload), (performance.now() - this.begin) / 1000);
@@ -202,13 +204,30 @@ export class Cell {
       this.isWaiting = Boolean(this.magic) && ["IncompleteEdit", "UnusableEdit"].includes(this.failed.ename);
     } catch (error) {
       this.failed = error;
-      this.say(error.message);
+      this.say(error.message, this.unfinished);
     }
+  }
+
+  /** Remove the report on an earlier answer, which would be mistaken for the result of a run that does not finish. */
+  clearReport() {
+    if (this.exercise && !this.output?.querySelector(".lesson-task, .lesson-solution")) this.show(null);
+  }
+
+  get unfinished() {
+    return this.example && ` The check “${this.example}” was running.`;
+  }
+
+  /** Scroll to the report on an answer, unless the reader has moved on. The editor keeps the focus. */
+  revealReport() {
+    const report = this.exercise && this.output?.querySelector(".lesson-report, .traceback");
+    if (!report || !isInSight(this.input)) return;
+    (report.querySelector(".lesson-verdict") ?? report).scrollIntoView({ block: "nearest" });
   }
 
   /** Have Python run some code, with its progress and a Stop button in this cell, and return the outputs. */
   async request(payload) {
     const python = globalThis.LessonPython;
+    this.example = "";
     this.stop.hidden = false;
     this.element.setAttribute("aria-busy", "true");
     try {
@@ -217,8 +236,10 @@ export class Cell {
       python.addEventListener("progress", onLoad);
       await python.start().finally(() => python.removeEventListener("progress", onLoad));
       this.say("Running …");
-      const onProgress = ({ printed, needed }) => {
-        if (needed) this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
+      const onProgress = ({ printed, needed, example }) => {
+        this.example = example ?? this.example;
+        if (example !== undefined) this.say(`Running … ${example}`);
+        else if (needed) this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
         else if (printed) this.say(`Running … ${printed.trimEnd().split("\n").at(-1).slice(-60)}`);
       };
       this.begin = performance.now();
@@ -286,8 +307,11 @@ export class Cell {
     this.failed = wrong ?? false;
     const box = this.showOutputs(outputs);
     if (this.exercise && box.querySelector(".lesson-report > .lesson-verdict.held")) markSolved(this.exercise);
-    if (wrong?.place) this.say(`${wrong.ename} `, this.linkTo(wrong.place));
-    else if (wrong) this.say(wrong.ename);
+    this.verdict = this.exercise && box.querySelector(".lesson-report > .lesson-verdict")?.textContent;
+    const problem = this.example ? `Stopped.${this.unfinished}` : wrong?.ename;
+    if (wrong?.place) this.say(`${problem} `, this.linkTo(wrong.place));
+    else if (wrong) this.say(problem);
+    else if (this.verdict) this.say(this.verdict);
     else if (this.magic && this.isEdited) this.say("Done. The lab, and any cell that you run, now use your version.");
     else if (this.magic && this.applied !== this.original) this.say("The book’s code is back in use.");
     else this.say(seconds < 0.1 ? "Done" : `Done in ${seconds.toFixed(1)} s`);

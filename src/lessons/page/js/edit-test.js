@@ -1,7 +1,7 @@
 /** The buttons that test the reader's edit of a listing, or a suggested edit, and show the result where they stand. */
 
 import { button, html } from "./dom.js";
-import { allShown, bringToLife } from "./outputs.js";
+import { allShown, bringToLife, isInSight } from "./outputs.js";
 
 const CALL = /\bcheck_edit\("\w+"/;
 const LONGER = 5; // the factor by which each further search is longer
@@ -89,9 +89,10 @@ function showResult(cell, searchLonger) {
 
 /** Move to a report, unless the reader has moved on from the search's `status`. */
 function reveal(report, status) {
-  const { top, bottom } = status.getBoundingClientRect();
-  if (bottom < 0 || top > window.innerHeight || document.activeElement.isContentEditable) return;
+  if (!isInSight(status) || document.activeElement.isContentEditable) return;
   report.tabIndex = -1;
   report.focus({ preventScroll: true });
-  report.scrollIntoView({ block: "center" });
+  // The middle of a tall report would leave its verdict above the window.
+  const isTall = report.offsetHeight > 0.7 * window.innerHeight;
+  (isTall ? report.firstElementChild : report).scrollIntoView({ block: "center" });
 }

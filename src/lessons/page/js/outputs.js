@@ -51,3 +51,8 @@ export function bringToLife(box) {
   for (const [figures, mount] of KITS) box.querySelectorAll(figures).forEach((figure) => mount(figure));
   for (const code of box.querySelectorAll("pre")) code.tabIndex = 0; // wide lines scroll by keyboard too
 }
+
+export function isInSight(element) {
+  const { top, bottom } = element.getBoundingClientRect();
+  return bottom >= 0 && top <= window.innerHeight;
+}

@@ -189,12 +189,14 @@ export class Page {
     const next = later.find((each) => each.editor || !each.input.closest("details.hide"));
     if (goOn && next && !cell.exercise && !cell.placeholder) this.openOne(next);
     const listings = this.listings.cells.filter((each) => !cell.magic || each.number <= cell.number);
+    cell.clearReport();
     const broken = await this.applyBefore(cell, listings, cell);
     const hasRun = cell.magic && (!broken || broken === cell || broken.isWaiting);
     if (broken && !hasRun) this.blame(cell, broken);
     else if (!hasRun) await cell.run(this.above(cell));
     this.listings.announce();
     this.report(broken ?? cell);
+    cell.revealReport();
   }
 
   /** Call `Listings.apply`, and show the wait and a Stop button in the cell that is waiting. */
@@ -223,7 +225,8 @@ export class Page {
 
   report(cell) {
     if (cell.failed instanceof Error) this.say(cell.failed.message);
-    else this.say(cell.failed ? `Cell ${cell.number}: ${cell.failed.ename}.` : `Cell ${cell.number} has run.`);
+    else if (cell.failed) this.say(`Cell ${cell.number}: ${cell.failed.ename}.`);
+    else this.say(`Cell ${cell.number} has run.${cell.verdict ? ` ${cell.verdict}.` : ""}`);
   }
 
   /** Run all cells, stopping at the first error. */

@@ -22,6 +22,7 @@ export class Recording {
     }
     this.linkNeighbours();
     this.marks = new Map((run.marks ?? []).map((mark) => [mark.event, mark.text]));
+    this.flags = new Map((run.marks ?? []).map((mark) => [mark.event, mark.flag]));
     this.checkpoints = this.takeCheckpoints();
   }
 

@@ -20,6 +20,21 @@ export class StoryBar {
     const row = html("div", { class: "lp-story-buttons" }, ...buttons);
     this.el = html("div", { class: "lp-story" }, this.progress, row, this.captions);
     this.setPlaying(false);
+    document.addEventListener("click", ({ target }) => this.followLink(target), { signal: player.stop.signal });
+  }
+
+  /** Show the first run's flagged step, if the reader has clicked its name in the text just above this player. */
+  followLink(target) {
+    const { player } = this;
+    const link = target.closest?.(".lesson-to-flag");
+    const isBelow = (root) => link.compareDocumentPosition(root) & Node.DOCUMENT_POSITION_FOLLOWING;
+    if (!link || [...document.querySelectorAll(".lp")].find(isBelow) !== player.root) return;
+    player.choose(0);
+    const index = player.story.stops.findIndex((stop) => stop.flag);
+    if (index < 0) return;
+    player.scrub(player.story.steps[index]);
+    this.numbers.children[index].focus({ preventScroll: true });
+    player.root.scrollIntoView({ block: "nearest" });
   }
 
   /** Lay all captions on top of each other, so that the longest sets the height. */
@@ -31,7 +46,12 @@ export class StoryBar {
     const number = (stop, index) =>
       html(
         "button",
-        { type: "button", "aria-label": `Step ${index + 1}`, onclick: () => player.travel(stop.step) },
+        {
+          type: "button",
+          "aria-label": `Step ${index + 1}`,
+          onclick: () => player.travel(stop.step),
+          ...(stop.flag && { class: "is-flagged", title: stop.flag }),
+        },
         index + 1,
       );
     this.captions.replaceChildren(html("div", { class: "lp-caption" }, "The run begins."), ...stops.map(caption));

@@ -24,14 +24,15 @@ export class Story {
     this.timeline = timeline;
     this.hasMarks = timeline.recordings.some((recording) => recording.marks.size);
     const captions = timeline.recordings.flatMap((recording, which) =>
-      [...captionsOf(recording)].map(([event, text]) => ({ step: timeline.first[which][event], which, text })),
+      [...captionsOf(recording)].map(([event, text]) => ({ step: timeline.first[which][event], which, event, text })),
     );
     this.stops = [];
-    for (const { step, which, text } of captions.sort((a, b) => a.step - b.step)) {
+    for (const { step, which, event, text } of captions.sort((a, b) => a.step - b.step)) {
       const previous = this.stops.at(-1);
       if (previous?.step !== step) this.stops.push({ step, which, texts: [...(previous?.texts ?? [])], hold: 0 });
       const stop = this.stops.at(-1);
       stop.texts[which] = text;
+      stop.flag ??= timeline.recordings[which].flags.get(event);
       stop.hold += readingSeconds(text);
     }
     this.steps = this.stops.map((stop) => stop.step);

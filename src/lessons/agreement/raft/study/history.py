@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from collections.abc import Iterator
 from typing import Any
 
 from lessons.agreement.raft.log import Entry, EntryType
@@ -35,9 +36,13 @@ class History:
         self.overwritten: dict[tuple[str, int], Entry] = {}
         self._fields: dict[str, dict[str, Any]] = {}
         self._logs: dict[str, dict[int, Entry]] = {}
+        self._acknowledged: list[tuple[int, str]] = []
+        self._last_change: tuple[dict[int, Entry], dict[int, Entry]] = ({}, {})
 
     def record(self, change: Changed) -> None:
         """Take note of the next change of a node's state."""
+        if "acknowledged" in change.after:
+            self._acknowledged.append(change.after["acknowledged"])
         if change.after.keys().isdisjoint(("entries", "base", "commit_index")):
             return
         fields = self._fields.setdefault(change.node, {})
@@ -47,6 +52,8 @@ class History:
             kept = log.get(index)
             if index > fields["base"] and kept is not entry and kept != entry:
                 self.overwritten[change.node, index] = entry
+        if "entries" in change.after:
+            self._last_change = (self._logs.get(change.node, {}), log)
         self._logs[change.node] = log
         for index in log.keys() - self.committed.keys():
             if index <= fields["commit_index"]:
@@ -78,3 +85,40 @@ class History:
             at == index and entry_name(entry) == name
             for (_, at), entry in self.overwritten.items()
         )
+
+    def disputed(self) -> Iterator[int]:
+        """Yield the indexes of the entries that the run's violation is about."""
+        committed = sorted(self.committed.items())
+        match self.moment.violation and self.moment.violation.invariant:
+            case "CommitsAreSafe":
+                yield from (index for index, _ in committed[-1:])
+            case "LeaderCompleteness":
+                for leader in self.leaders:
+                    yield from self._lacking(leader)
+            case "StateMachineSafety":
+                for server in self.moment.servers:
+                    yield from (
+                        i for i in self._lacking(server) if i <= server.commit_index
+                    )
+            case "AcknowledgedWritesSurvive":
+                for index, command in self._acknowledged:
+                    if (
+                        index in self.committed
+                        and self.committed[index].data != command
+                    ):
+                        yield index
+            case "MatchIndexIsAccurate":
+                for leader in self.leaders:
+                    for name, index in leader.match.items():
+                        stored = self.moment[name].entries[:index]
+                        if len(stored) < index or stored != leader.entries[:index]:
+                            yield index
+            case "LogMatching" | "LeaderAppendOnly":
+                old, new = self._last_change
+                yield from (i for i in sorted(old | new) if old.get(i) != new.get(i))
+
+    def _lacking(self, server: NodeState) -> Iterator[int]:
+        log = log_of(server)
+        for index, entry in sorted(self.committed.items()):
+            if index > server.base and log.get(index) != entry:
+                yield index

@@ -21,7 +21,7 @@ MIN_PITCH = 46
 
 
 class LogTable:
-    """Draws the logs around the commit index.
+    """Draws the logs around the commit index, or around the entry of a violation.
 
     Args:
         sketch: The surface.
@@ -61,6 +61,10 @@ class LogTable:
         self.newest_page = 1 + stride * ceil(max(0, last - columns) / stride)
         # Follow the commit index, even if some log reaches far beyond it.
         self.current = min(self.newest_page, max(history.committed, default=1))
+        disputed = next(history.disputed(), self.current)
+        if not self.current <= disputed < self.current + columns:
+            self.newest_page = max(self.newest_page, disputed - columns + 1)
+            self.current = min(self.newest_page, max(1, disputed - columns // 2))
         first = min(first or self.current, self.newest_page)
         self.indexes = range(first, first + columns)
 

@@ -280,7 +280,14 @@ def random_logs(rng: Random, names: Names, terms: int) -> dict[str, str]:
             copied = logs[leader][: rng.randint(1, len(logs[leader]))]
             if logs[name][: len(copied)] != copied:
                 logs[name] = copied
-    return {name: " ".join(map(str, log)) for name, log in logs.items()}
+    return {name: " ".join(with_commands(log)) for name, log in logs.items()}
+
+
+def with_commands(terms: list[int]) -> Iterator[str]:
+    """Begin each term with its leader's no-op, and give the other entries commands."""
+    for index, term in enumerate(terms):
+        earlier = terms[:index].count(term)
+        yield f"{term}{'xyz'[earlier - 1]}{term}" if earlier else str(term)
 
 
 def with_rivals(seed: int, design: type[RaftServer] = RaftServer) -> Simulation:

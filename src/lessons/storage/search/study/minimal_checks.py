@@ -20,7 +20,7 @@ from lessons.node import MemoryDisk
 
 WORDS = ("red", "fox", "snow", "rain")
 #: What a random run can add to writes, refreshes and crashes, in order.
-FEATURES = ("merges", "snapshots", "shards", "pages")
+FEATURES = ("ranking", "merges", "snapshots", "shards", "pages")
 Change = tuple[str, tuple[Any, ...]]
 
 
@@ -68,7 +68,7 @@ def phrase(rng: Random, length: int) -> str:
 
 
 def mismatch(
-    searchers: list[Searcher], texts: dict[int, str], seed: int, paged: bool
+    searchers: list[Searcher], texts: dict[int, str], seed: int, features: Sequence[str]
 ) -> str:
     """Describe how a random search differs from a scan or a fresh index, if it does."""
     rng = Random(seed)
@@ -79,19 +79,30 @@ def mismatch(
     scan = {id for id in texts if test(word in texts[id].lower() for word in words)}
     fresh = Searcher((Segment(InvertedIndex(texts)),))
     expected = search([fresh], query, len(texts) + 1, 0, require_all)
-    size = rng.randint(1, 3) if paged else len(texts) + 1
+    size = rng.randint(1, 3) if "pages" in features else len(texts) + 1
     pages = [
         hit
         for offset in range(0, len(scan) + 1, size)
         for hit in search(searchers, query, size, offset, require_all)
     ]
     found = sorted((id, text) for id, _, text in pages)
-    if pages == expected and found == sorted((id, texts[id]) for id in scan):
+    wanted = sorted((id, texts[id]) for id in scan)
+    asked = f"in the documents {texts}, a search for {test.__name__} of {query!r}"
+    for id, text in sorted({*found, *wanted}):
+        times, right = found.count((id, text)), wanted.count((id, text))
+        if times != right:
+            verb = "repeats" if right else "wrongly finds"
+            return f"{asked} {verb if times else 'misses'} document {id}, {text!r}"
+    if pages == expected or "ranking" not in features:
         return ""
-    return (
-        f"in the documents {texts}, a search for {test.__name__} of {query!r} gives "
-        f"{pages}, but should give {expected}, with the ids {sorted(scan)}"
-    )
+    scores = {id: score for id, score, _ in expected}
+    for id, score, _ in pages:
+        if excess := score - scores.get(id, score):
+            error = f"{abs(excess):.3g} too {'high' if excess > 0 else 'low'}"
+            return (
+                f"{asked} gives document {id} the score {score:.3g}, which is {error}"
+            )
+    return f"{asked} ranks them {[id for id, _, _ in pages]} instead of {list(scores)}"
 
 
 def is_current(writer: IndexWriter, written: dict[int, str | None]) -> bool:
@@ -146,7 +157,7 @@ def random_run(
         query = rng.getrandbits(32)
         older = [other.choice(snapshots)] if "snapshots" in features else []
         for searchers, expected in (snapshots[-1], *older):
-            if problem := mismatch(searchers, expected, query, "pages" in features):
+            if problem := mismatch(searchers, expected, query, features):
                 return problem
     return ""
 
@@ -163,6 +174,12 @@ def caused_by(feature: str, rng: Random) -> str | None:
 def AcknowledgedWritesVisible(rng: Random) -> str | None:
     """Write, delete, refresh and crash on one shard."""
     return random_run(rng.getrandbits(32), features=()) or None
+
+
+@invariant("The ranking depends on the documents, and not on how they were written.")
+def RankingIgnoresHistory(rng: Random) -> str | None:
+    """Also compare the scores and the order with those of a fresh index."""
+    return caused_by("ranking", rng)
 
 
 @invariant("A merge does not change the hits, their scores or their order.")
@@ -198,7 +215,8 @@ def RankingIsSensible(rng: Random) -> Iterator[str]:
     hits = search([Searcher((Segment(index),))], "fox owl", len(texts), 0, False)
     scores = {id: score for id, score, _ in hits}
     if list(scores.values()) != sorted(scores.values(), reverse=True):
-        yield f"the hits are not in order of decreasing score: {hits}"
+        listed = ", ".join(f"{score:.3g}" for score in scores.values())
+        yield f"the hits are not in order of decreasing score: {listed}"
     for better, worse in ((1, 0), (2, 0), (0, 3)):
         if scores.get(better, -inf) < scores.get(worse, -inf):
             yield f"for 'fox owl', {texts[worse]!r} ranks above {texts[better]!r}"
@@ -206,6 +224,7 @@ def RankingIsSensible(rng: Random) -> Iterator[str]:
 
 MINIMAL_SWEEP = input_sweep(
     AcknowledgedWritesVisible,
+    RankingIgnoresHistory,
     MergePreservesResults,
     SnapshotReads,
     ScoresIndependentOfSharding,

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Iterator, Sequence
+from collections.abc import Iterator, Sequence
 from functools import lru_cache, partial
 from random import Random
 from typing import cast
@@ -19,6 +19,7 @@ from lessons.storage.storage_engine.study.checks.workload import (
 )
 from lessons.storage.storage_engine.study.view import as_text
 
+MAX_STEPS = 80
 KEYS = ("a", "ab", "b", "B", "c", "d", "é", "9", "10")
 
 
@@ -81,14 +82,22 @@ def random_script(seed: int, length: int = 10, keys: Sequence[str] = "abcd") -> 
     return "; ".join(steps)
 
 
-def _shortest(script: str, fails: Callable[[str], object]) -> str:
-    """Remove the steps without which a script still fails."""
-    steps = script.split("; ")
-    for index in reversed(range(len(steps))):
-        fewer = steps[:index] + steps[index + 1 :]
-        if fewer and fails("; ".join(fewer)):
-            steps = fewer
-    return "; ".join(steps)
+class Scripts(Simulation):
+    """A run without nodes. Its random scripts keep only the steps with these numbers.
+
+    That lets ``shrink`` shorten a script.
+    """
+
+    def __init__(
+        self, seed: int, steps: tuple[int, ...] = tuple(range(MAX_STEPS))
+    ) -> None:
+        super().__init__(seed)
+        self.kept_steps = steps
+
+    def kept(self, script: str) -> str:
+        """Return what is left of a script."""
+        steps = enumerate(script.split("; "))
+        return "; ".join(step for n, step in steps if n in self.kept_steps) or "reopen"
 
 
 def _random_engine(rng: Random) -> tuple[EngineClass, str]:
@@ -117,58 +126,57 @@ def _wrong_read(engine: EngineClass, script: str) -> str | None:
 
 
 @invariant("Reads return what a dictionary would return after the same writes.")
-def MatchesModel(sim: Simulation) -> str | None:
+def MatchesModel(sim: Scripts) -> str | None:
     """Compare all reads with the model after each step of a long script."""
     rng = sim.world.rng_for("reads")
     engine, sizes = _random_engine(rng)
-    length = round(log_uniform(rng, 20, 80))
+    length = round(log_uniform(rng, 20, MAX_STEPS))
     keys = rng.sample(KEYS, rng.randint(2, len(KEYS)))
     script = random_script(rng.getrandbits(32), length, keys)
-    failure = partial(_wrong_read, engine)
-    return failure(script) and f"{sizes}{failure(_shortest(script, failure))}"
+    failure = _wrong_read(engine, sim.kept(script))
+    return failure and sizes + failure
 
 
 @lru_cache(maxsize=1)  # Three properties share one search.
-def _wrong_recoveries(sim: Simulation) -> dict[str, str]:
+def _wrong_recoveries(sim: Scripts) -> dict[str, str]:
     """Try every pair of cuts in a short script, and every cut in a longer one.
 
     Returns:
         The first violation, if there is one, under the name of its invariant.
     """
     rng = sim.world.rng_for("power cuts")
-    script = f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}"
+    script = sim.kept(f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}")
     result = PowerCutCheck(script, twice=True).run(as_engine(LsmTree))
     sizes = ""
     if not result.invariant:
         engine, sizes = _random_engine(rng)
-        script = random_script(rng.getrandbits(32), rng.randint(4, 12))
-        if not PowerCutCheck(script)(engine):
-            return {}
-        script = _shortest(script, lambda steps: PowerCutCheck(steps)(engine))
+        script = sim.kept(random_script(rng.getrandbits(32), rng.randint(4, 12)))
         result = PowerCutCheck(script).run(engine)
+    if not result.invariant:
+        return {}
     cut = f"after “{script}” and a power cut ({result.crash})"
     return {result.invariant: f"{sizes}{cut}, {result.reason}"}
 
 
 @invariant("A batch that was acknowledged as synced is never undone, even by a crash.")
-def Durable(sim: Simulation) -> str | None:
+def Durable(sim: Scripts) -> str | None:
     """Look for a power cut that loses an acknowledged batch."""
     return _wrong_recoveries(sim).get("Durable")
 
 
 @invariant("After a crash, the contents are the result of the first n batches.")
-def PrefixConsistent(sim: Simulation) -> str | None:
+def PrefixConsistent(sim: Scripts) -> str | None:
     """Look for a power cut that leaves a state which never existed."""
     return _wrong_recoveries(sim).get("PrefixConsistent")
 
 
 @invariant("The engine can be opened after any crash.")
-def Recoverable(sim: Simulation) -> str | None:
+def Recoverable(sim: Scripts) -> str | None:
     """Look for a power cut after which recovery raises an error."""
     return _wrong_recoveries(sim).get("Recoverable")
 
 
-def SpaceIsReclaimed(sim: Simulation) -> str | None:
+def SpaceIsReclaimed(sim: Scripts) -> str | None:
     """The files stop growing when the same two keys are overwritten again and again."""
     disk = MemoryDisk()
     open_tree = partial(LsmTree, disk, memtable_size=4, max_tables=2)
@@ -186,7 +194,8 @@ def SpaceIsReclaimed(sim: Simulation) -> str | None:
 
 
 SCRIPT_SWEEP = Sweep(
-    Simulation,
+    Scripts,
+    operations=("steps",),
     final_checks=(
         MatchesModel,
         Durable,

@@ -5,6 +5,7 @@ from __future__ import annotations
 from collections import defaultdict
 from collections.abc import Iterable, Iterator
 from contextlib import suppress
+from copy import copy
 from itertools import pairwise
 from math import inf, isclose, nan
 from random import Random
@@ -120,6 +121,13 @@ def AcknowledgedSamplesSurvive(
     rng: Random, design: type[Database] = Database
 ) -> Iterator[str]:
     """Mix valid writes, late or unencodable ones, power cuts and queries."""
+    # A failure is blamed on a power cut only if the same writes pass without one.
+    yield from wrong_answers(copy(rng), design, cuts=False)
+    yield from wrong_answers(rng, design, cuts=True)
+
+
+def wrong_answers(rng: Random, design: type[Database], cuts: bool) -> Iterator[str]:
+    """Query a database after each of some random writes, and describe any errors."""
     disk = RecordingDisk()
     chunk_size = rng.randint(1, 6)
     database = design(disk, chunk_size)
@@ -141,7 +149,7 @@ def AcknowledgedSamplesSurvive(
             with suppress(ValueError):
                 database.write(labels, batch)
                 stored |= exact(batch)
-        if rng.random() < 0.2:
+        if rng.random() < 0.2 and cuts:
             disk.cut_power()
             database = design(disk, chunk_size)
             when = "after a power cut, "

@@ -66,7 +66,9 @@ def FilteredSearchIsComplete(
     """A search returns k matching vectors, or all of them if there are fewer."""
     found = {id for _, id in index.search(query, k, matches=lambda id: id in matching)}
     live = matching - index.tombstones
-    if not found <= matching or len(found) < min(k, len(live)):
+    if wrong := found - matching:
+        return f"a search returns vector {min(wrong)}, which does not match the filter"
+    if len(found) < min(k, len(live)):
         return f"{len(live)} vectors match, but asking for {k} gives {sorted(found)}"
     return None
 

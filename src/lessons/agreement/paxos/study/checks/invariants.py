@@ -59,7 +59,7 @@ def disagreement(values: set[str]) -> str | None:
     if len(values) < 2:
         return None
     first, second, *_ = sorted(map(str, values))
-    return f"both “{first}” and “{second}” have been chosen"
+    return f"both “{first}” and “{second}” have been chosen or learned"
 
 
 @invariant("A value that is chosen or learned was proposed.")

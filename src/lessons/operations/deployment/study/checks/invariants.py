@@ -45,7 +45,7 @@ class CapacityMaintained:
         least = min_available_of(state)
         self.enough = self.enough or able >= least
         return (
-            f"{able} instances can serve, and {least} must"
+            f"{able} instance{'s' * (able != 1)} can serve, and {least} must"
             if self.enough and able < least
             else None
         )

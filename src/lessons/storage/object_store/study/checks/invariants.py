@@ -267,7 +267,8 @@ def DisksMatchMetadata(sim: Simulation) -> str | None:
     missing = sum(len(it.fragments) - len(it.intact(sim.world)) for it in stripes)
     if not missing and stored == referenced:
         return None
-    return f"{missing} fragments are missing, and {len(stored - referenced)} orphaned"
+    subject = "1 fragment is" if missing == 1 else f"{missing} fragments are"
+    return f"{subject} missing or damaged, and {len(stored - referenced)} orphaned"
 
 
 INVARIANTS = (FragmentsAreStored, ObjectsAreIntact, NoEarlyExpiry)

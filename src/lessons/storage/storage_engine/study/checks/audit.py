@@ -86,7 +86,8 @@ class PowerCutCheck:
         if rows not in states:
             return "PrefixConsistent", f"{found}, a state that never existed"
         if rows not in states[acked:]:
-            return "Durable", f"{found}, but {_format(states[acked])} was acknowledged"
+            expected = _format(states[acked])
+            return "Durable", f"{found}, but the acknowledged state has {expected}"
         has_levels = isinstance(engine, Engine)
         if has_levels and (reason := NoOrphanFiles(engine.tree.levels, disk)):
             return "NoOrphanFiles", reason
