@@ -44,16 +44,17 @@ def report_on(chapter: str, definition: str, old: str, new: str) -> EditReport:
 def verdict_on(chapter: str, definition: str, old: str, new: str) -> EditReport:
     """Like ``report_on``, for tables of edits that check only the outcome and its name.
 
-    The search is the same. Shrinking and explaining a violation usually take longer,
+    The search is the same. Shrinking and explaining a failure usually take longer,
     and have their own tests, so only the long run repeats them for every row.
     """
 
-    def as_found(search: Search, problem: Problem, further: object) -> Problem:
+    def as_found(search: Search, problem: Problem, *further: object) -> Problem:
         return Problem(problem.outcome, problem.name, problem.sentence)
 
     with pytest.MonkeyPatch.context() as patch:
         if not LONG:
             patch.setattr(Search, "_shortened", as_found)
+            patch.setattr(Search, "shortest_stall", as_found)
         return report_on(chapter, definition, old, new)
 
 

@@ -21,11 +21,12 @@ from lessons.chapters import (
     listing_module,
     listing_path,
 )
-from lessons.check import sweep
+from lessons.check import Counterexample, sweep
 from lessons.check.sweeps import Case
 from lessons.check.sweeps.verdict import judge
 from lessons.classroom import EditReport
 from lessons.classroom.edit_search import MAX_SETBACKS, Search
+from lessons.classroom.statements import statements
 from lessons.lab.source import functions_called
 from lessons.page.dependencies import names_in
 from tests.edits import edited, report_on, sources
@@ -165,3 +166,17 @@ def test_long_stalls_end_a_sweep_early() -> None:
         search.run()
     stalls = Counter(each.sweep for each in search.problems if each.sweep)
     assert 0 < max(stalls.values()) < MAX_SETBACKS
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("chapter", CHAPTERS)
+def test_a_report_can_state_each_property_in_a_sentence(chapter: str) -> None:
+    search = Search(chapter, 1, tell=lambda progress: None)
+    known: dict[str, str] = {}
+    for trial in search.trials():
+        known |= statements(trial)
+        for name, sentence in known.items():
+            assert re.fullmatch(r"\S+( \S+){2,}\.", sentence), name
+            assert not sentence.startswith(("Check ", "Return ", "Report ")), name
+    scripted = [each for each in search.trials() if isinstance(each, Counterexample)]
+    assert known and {each.invariant for each in scripted} <= known.keys()

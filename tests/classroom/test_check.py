@@ -17,9 +17,9 @@ from tests.edits import edited
 NAME = "adding/adder"
 FAILURE_REPORT = (
     "adding/adder: 1 of 2 sample checks pass\n"
-    "  fails  the total grows\n"
-    "  passes  a refused number leaves the total\n"
-    "the total grows: adding 2 and 3 gave [2, 3], not [2, 5]"
+    "  ✗ fails  the total grows\n"
+    "  ✓ passes  a refused number leaves the total\n"
+    "Failed: the total grows: adding 2 and 3 gave [2, 3], not [2, 5]"
 )
 
 
@@ -55,7 +55,7 @@ def test_the_failing_run_plays_in_the_report() -> None:
     assert 'id="player-report-adding-adder"' in html
     assert "This run fails the check “the total grows”." in html
     assert "Grows is broken" in html
-    assert "<li>fails: the total grows</li>" in html
+    assert "✗</span> fails: the total grows</li>" in html
 
 
 def test_a_hint_comes_on_request_only() -> None:
@@ -150,7 +150,7 @@ def test_an_unimplemented_part_is_reported() -> None:
 
 @pytest.mark.parametrize("attempt", [42, "text", lambda: None, object()])
 def test_check_does_not_raise_for_an_attempt_of_the_wrong_type(attempt: Any) -> None:
-    assert "your code raised" in check(NAME, attempt).text()
+    assert "while using your code or its results" in check(NAME, attempt).text()
 
 
 def test_a_report_has_deterministic_text_and_html() -> None:
@@ -223,8 +223,8 @@ def test_tasks_hints_and_check_messages_are_markdown(markdown_exercise: str) -> 
     assert "Task with <strong>weight</strong>" in shown
     report = check(markdown_exercise, lambda: 3, hint=1).html()
     assert (
-        "<p><strong>it is even</strong>: <code>3</code> is <strong>odd</strong></p>"
-        in report
+        "Failed: <strong>it is even</strong>: "
+        "<code>3</code> is <strong>odd</strong></p>" in report
     )
     assert "<li>here</li>" in report
 

@@ -3,16 +3,18 @@
 from __future__ import annotations
 
 from collections.abc import Sequence
+from contextlib import nullcontext
 from dataclasses import replace
 from importlib import import_module
 from itertools import count
 from random import Random
 from typing import Any
+from unittest.mock import patch
 
 import pytest
 
 from lessons.check import SimulationCheck, Sweep, input_sweep, invariant
-from lessons.classroom import EditReport, check_edit
+from lessons.classroom import EditReport, check_edit, edit_search
 from lessons.classroom.names import name_conflicts
 from lessons.sim import Simulation
 from tests.edits import edited, report_on
@@ -44,9 +46,16 @@ ELECTION = Sweep(cluster, 1.0, Elects)
 
 
 def report(
-    new: str, *sweeps: Sweep, scripts: Sequence[Any] = (), **options: Any
+    new: str,
+    *sweeps: Sweep,
+    scripts: Sequence[Any] = (),
+    compared: bool = False,
+    **options: Any,
 ) -> EditReport:
-    """Replace Raft's comparison of logs, and test it with only these checks."""
+    """Replace Raft's comparison of logs, and test it with only these checks.
+
+    If ``compared``, the book's code gets the same checks.
+    """
     with edited("raft", "RaftServer.is_up_to_date", "theirs >= ours", new):
         # These copies of the modules are discarded with the edit.
         scenarios = vars(import_module(f"{CHECKS}.scenarios"))
@@ -57,7 +66,10 @@ def report(
         ]
         scenarios["SWEEPS"] = {f"s{n}": each for n, each in enumerate(sweeps)}
         scenarios["LISTING_SWEEPS"] = dict.fromkeys(scenarios["SWEEPS"], 2)
-        return check_edit("raft", **options)
+        declared = cases | scenarios
+        same = patch.object(edit_search, "declaration", lambda *at: declared[at[2]])
+        with same if compared else nullcontext():
+            return check_edit("raft", **options)
 
 
 def test_a_pass_names_its_runs_and_properties(
@@ -78,16 +90,23 @@ def test_an_edit_may_write_to_standard_output() -> None:
     )
 
 
-def test_lost_progress_is_described_but_not_played() -> None:
-    found = report("False", ELECTION)
+def test_lost_progress_is_described_and_played() -> None:
+    found = report("False", ELECTION, compared=True)
     assert "had not happened after 1 s: “A leader is elected.”" in found.text()
     assert "violat" not in found.text()
-    assert found.player() is None
+    assert found.explanation and "receives RequestVote" in found.explanation.situation
+    assert found.failing_run
+    scene = found.failing_run.scene
+    (flagged,) = [mark for mark in scene.marks_of(0) if mark.flag]
+    assert scene.opens_at == (0, flagged.event)
+    assert "A leader is elected" in scene.marks_of(0)[-1].text
+    assert not scene.traces[0].violation
 
 
 def test_a_failing_input_outranks_an_earlier_stall() -> None:
     found = report("False", ELECTION, input_sweep(Small))
     assert found.sentences[0] == "Small is violated: 7 is too large."
+    assert "“Every number is small.”" in found.body()
     assert found.player() is None
 
 
@@ -210,3 +229,18 @@ def test_a_property_that_saw_nothing_is_not_listed() -> None:
 
     found = report("True", Sweep(cluster, 1.0, [Blind, Elects]))
     assert "Properties checked: Elects." in found.text()
+    assert "<code>Elects</code>: A leader is elected." in found.body()
+
+
+@pytest.mark.extended
+def test_a_long_stall_is_explained_and_shown_only_in_part() -> None:
+    found = report("False", Sweep(cluster, 20.0, Elects), compared=True)
+    assert found.explanation and found.failing_run
+    scene = found.failing_run.scene
+    assert max(map(len, scene.traces)) < 400
+    assert "up to 20.000 s, is not shown" in scene.marks_of(0)[-1].text
+
+
+def test_an_exception_comes_with_what_its_run_has_printed() -> None:
+    found = report("print('<mine>') + 1", ELECTION)
+    assert "your code printed:</p><pre>&lt;mine&gt;</pre>" in found.body()

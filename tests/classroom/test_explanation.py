@@ -2,10 +2,12 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from dataclasses import replace
 from functools import partial
 from importlib import import_module
+from random import Random
 from typing import Any
 from unittest.mock import patch
 
@@ -14,7 +16,7 @@ import pytest
 from lessons.check import Sweep, invariant
 from lessons.classroom import EditReport, check_edit, edit_search
 from lessons.classroom.differences import short_diff
-from lessons.classroom.explanation.steps import Reaction, Send
+from lessons.classroom.explanation.steps import EARLY, SYNCED, Reaction, Send
 from lessons.classroom.explanation.values import Record
 from lessons.classroom.explanation.wording import contrast
 from lessons.node import Node
@@ -95,7 +97,7 @@ def test_the_decisive_step_is_told_marked_and_shown_on_the_books_code() -> None:
     )
     why = found.explanation
     assert why and why.event and found.failing_run
-    assert "a1 receives “ballot 3?” from alice" in why.situation
+    assert "a1 receives “ballot 3?” from Alice" in why.situation
     assert (
         "the message has `ballot` = `3`, and a1 has `promised` = `3`" in why.situation
     )
@@ -186,7 +188,7 @@ def test_an_empty_entry_does_not_look_like_an_empty_list() -> None:
 @pytest.mark.parametrize(
     ("before", "yours", "books", "expected"),
     [
-        ([1, 2], [1], [1, 2], ("removes `2` from `x`", "does nothing")),
+        ([1, 2], [1], [1, 2], ("removes `2` from `x`", "does not change `x`")),
         ({}, {1: 1, 2: 2}, {1: 1}, ("sets `x[2]` to `2`", "does not set `x[2]`")),
         ([1], [2, 1], [1, 2], ("inserts `2` at index 0 of `x`", "adds `2` to `x`")),
         (0, 1, 1, None),
@@ -203,8 +205,8 @@ def test_messages_with_the_same_label_are_told_apart() -> None:
     contents = (Record("Ack", (("index", 4), ("term", term))) for term in (1, 2))
     one, other = (Reaction({}, {}, [Send("n1", each, None)]) for each in contents)
     assert contrast(one, other, Style(label=lambda _: "ok")) == (
-        "sends “ok” (with `term` = `1`) to n1",
-        "sends “ok” (with `term` = `2`) to n1",
+        "sends “ok” (in which `term` is `1`) to n1",
+        "sends “ok” (in which `term` is `2`) to n1",
     )
 
 
@@ -212,3 +214,80 @@ def test_a_diff_names_its_function_and_omits_distant_lines() -> None:
     before = "def f():\n" + "".join(f"    step({n})\n" for n in range(9))
     shown = short_diff(before, before.replace("    step(5)\n", ""), context=1)
     assert shown.split() == ["def", "f():", "...", "step(4)", "-", "step(5)", "step(6)"]
+
+
+def test_only_the_decisive_steps_prints_are_shown() -> None:
+    new = "print('had', self.promised) or request.ballot < self"
+    found = report(
+        "request.ballot <= self", new, "1 alice prepare 3; 2 alice prepare 3"
+    )
+    assert "In this step, your code printed:\nhad 3\nFound" in found.text()
+
+
+def test_the_order_of_a_send_and_a_sync_is_told_for_both_versions() -> None:
+    early, late = (Reaction({}, {}, disk=each) for each in ([SYNCED, EARLY], [SYNCED]))
+    assert contrast(early, late, Style()) == (EARLY, "sends after the sync")
+
+
+def near_twins(rng: Random, depth: int) -> list[Any]:
+    """Draw two values that differ in one small place."""
+    if depth == 0:
+        digits = rng.randbytes(rng.choice((3, 20, 90))).hex()
+        place = rng.randrange(len(digits))
+        texts = [digits[:place] + new + digits[place + 1 :] for new in "ab"]
+        number = rng.random()
+        kinds: list[list[Any]] = [
+            texts,
+            [f"not a hash: {each}" for each in texts],
+            [bytes.fromhex(each) for each in texts],
+            [int(each, 16) for each in texts],
+            [number, number + 1e-15],
+        ]
+        return rng.choice(kinds)
+    padding = range(rng.choice((0, 2, 60)))
+    wrappers: list[Callable[[Any], Any]] = [
+        lambda value: (*padding, value),
+        lambda value: frozenset([*padding, value]),
+        lambda value: Record("R", (("a", tuple(padding)), ("b", value))),
+    ]
+    return list(map(rng.choice(wrappers), near_twins(rng, depth - 1)))
+
+
+@pytest.mark.parametrize(
+    "react",
+    [
+        lambda value: Reaction({}, {}, results=[value]),
+        lambda value: Reaction({"x": ()}, {"x": value}),
+        lambda value: Reaction({"x": [0]}, {"x": [value, 0]}),
+        lambda value: Reaction({"x": {}}, {"x": {value: 1}}),
+        lambda value: Reaction(
+            {}, {}, [Send("n1", Record("M", (("x", value),)), None)]
+        ),
+    ],
+)
+def test_abbreviation_never_hides_a_difference(
+    react: Callable[[Any], Reaction],
+) -> None:
+    for seed in range(100):
+        one, other = map(react, near_twins(Random(seed), seed % 3))
+        words = contrast(one, other, Style())
+        assert words and words[0] != words[1], seed
+        assert len(words[0]) < 400, seed
+
+
+@pytest.mark.extended
+def test_an_argument_is_exact_and_bits_are_not_taken_for_a_hash() -> None:
+    found = report_on("time_series", "XorCodec", "min(leading, 31)", "leading")
+    assert "`value` = `1.0000000000000002`" in found.text()
+    assert found.explanation and "…" not in found.explanation.books
+
+
+@pytest.mark.extended
+def test_a_shortened_script_is_also_the_one_that_is_explained() -> None:
+    found = report_on(
+        "storage_engine", "merge_live", "if value is not None:", "if value:"
+    )
+    (script,) = re.findall("“(.*)”", found.sentences[0])
+    keys = set(re.findall(r"\('(\w+)',", str(found.explanation)))
+    assert ";" not in script
+    assert keys and keys <= set(re.findall(r"(\w+)=", script))

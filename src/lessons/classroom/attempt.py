@@ -88,7 +88,7 @@ def _outcome(sample: Sample, attempt: Any, is_plain: bool) -> Outcome:
     claim = sample.__name__.replace("_", " ")
     outcome = Outcome(claim)
     printed = Printed()
-    limit = LoopLimit(getattr(attempt, "__module__", None))
+    limit = LoopLimit(attempt)
     ON_EXAMPLE.get()(claim)
     try:
         with redirect_stdout(printed), tracing(limit) if is_plain else nullcontext():

@@ -6,7 +6,7 @@ import sys
 import time
 from collections.abc import Callable, Iterator, Mapping, Sequence
 from contextlib import contextmanager, redirect_stdout, suppress
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from functools import partial
 from math import inf
 from typing import Any, get_args
@@ -70,7 +70,7 @@ class EditReport(Displayable):
         traceback: The traceback of an exception, or "".
         diff: The changes from the book's listing (-) to the reader's (+), or "".
         explanation: Where the two versions act differently in that run, if known.
-        statement: The sentence that states a violated property, or "".
+        statements: The sentences that state the properties, by their names.
         printed: The last lines that the failing run printed. They are shown unless the
             explained step has printed something itself.
     """
@@ -83,7 +83,7 @@ class EditReport(Displayable):
     traceback: str = ""
     diff: str = ""
     explanation: Explanation | None = None
-    statement: str = ""
+    statements: Mapping[str, str] = field(default_factory=dict)
     printed: str = ""
 
     def __repr__(self) -> str:
@@ -97,7 +97,9 @@ class EditReport(Displayable):
         return "\n".join([result, *self._promise(), *why, *printed, *remarks])
 
     def _promise(self) -> list[str]:
-        return [f"The property says: “{self.statement}”"] if self.statement else []
+        statement = self.statements.get(self.name)
+        is_new = statement and statement not in self.sentences[0]
+        return [f"The property says: “{statement}”"] if is_new else []
 
     def _printed(self) -> tuple[str, str]:
         if (why := self.explanation) and why.printed:
@@ -130,6 +132,13 @@ class EditReport(Displayable):
                 f"<li><b>{BOOKS}</b> {code(why.books)}.</li></ul>"
             )
         parts.append(printed_html(*self._printed()))
+        if self.outcome == "passed":  # Its first remark names the properties.
+            rules = (
+                code(f"`{name}`: {text}") for name, text in self.statements.items()
+            )
+            listed = "".join(f"<li>{rule}</li>" for rule in rules)
+            summary = f"<summary>{remarks.pop(0)}</summary>"
+            parts.append(f"<details>{summary}<ul>{listed}</ul></details>")
         parts += [f"<p>{remark}</p>" for remark in remarks]
         if self.traceback:
             parts.append(folded("Traceback", f"<pre>{escape(self.traceback)}</pre>"))
@@ -188,7 +197,10 @@ def check_edit(
 def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditReport:
     problem = _main_problem(search)
     if problem is None:
-        return EditReport("passed", list(_no_failure(search)), runs=search.passed)
+        known = search.statements()
+        checked = {name: known[name] for name in search.properties if name in known}
+        sentences = list(_no_failure(search))
+        return EditReport("passed", sentences, runs=search.passed, statements=checked)
     if problem.outcome == "stalled":
         problem = search.shortest_stall(problem)
     view = views.get(problem.sweep, views[""])
@@ -204,7 +216,7 @@ def _report(search: Search, views: Mapping[str, Mapping[str, Any]]) -> EditRepor
         problem.traceback,
         short_diff(*versions(search.chapter)),
         why,
-        search.statement(problem) if problem.outcome == "violated" else "",
+        search.statements(problem) if problem.outcome == "violated" else {},
         printed,
     )
 

@@ -319,13 +319,18 @@ class Search:
         every = chain(self._scripted(), self._random())
         return list({sweep or origin: trial for sweep, origin, trial in every}.values())
 
-    def statement(self, problem: Problem) -> str:
-        """Return the sentence that states a violated property."""
+    def statements(self, problem: Problem | None = None) -> dict[str, str]:
+        """Return each property's sentence, preferably as a problem's case words it."""
+        found: dict[str, str] = {}
         with self._watching():
-            for trial in filter(None, [problem.trial, *self.trials()]):
+            for trial in filter(
+                None, [problem.trial if problem else None, *self.trials()]
+            ):
                 with suppress(Exception, SystemExit):  # It may not fit the edit.
-                    return statements(trial)[problem.name]
-        return ""
+                    found = statements(trial) | found
+                if problem and problem.name in found:
+                    break
+        return found
 
     def _check(self, case: Counterexample) -> Problem | None:
         failure = replace(case, naive=case.correct).failure()

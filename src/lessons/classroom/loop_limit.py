@@ -22,20 +22,29 @@ class EndlessLoop(BaseException):
 
 
 class LoopLimit:
-    """A tracer that raises EndlessLoop in a module's code after too much work."""
+    """A tracer that raises EndlessLoop if one call of an attempt does too much work."""
 
-    def __init__(self, module: str | None) -> None:
-        self.module = module
+    def __init__(self, attempt: object) -> None:
+        self.module = getattr(attempt, "__module__", None)
+        self.code = getattr(attempt, "__code__", None)
         self.work = 0
+        self.depth = 0  # The number of the reader's functions on the stack.
         self.first_lines: dict[FrameType, int] = {}
 
     def __call__(self, frame: FrameType, event: str, _: object) -> Tracer | None:
         """Count a call, and follow it if it is the reader's."""
         self.work += 1
-        return self._follow if frame.f_globals.get("__name__") == self.module else None
+        if frame.f_globals.get("__name__") != self.module:
+            return None
+        is_resumed = frame.f_trace is not None
+        if frame.f_code is self.code and not self.depth and not is_resumed:
+            self.work = 0  # An example may call a slow but correct answer many times.
+        self.depth += 1
+        return self._follow
 
     def _follow(self, frame: FrameType, event: str, _: object) -> Tracer:
         self.work += 1
+        self.depth -= event == "return"
         if event == "line" and self.work > MAX_WORK - WATCHED_WORK:
             line = frame.f_lineno
             self.first_lines[frame] = min(line, self.first_lines.get(frame, line))

@@ -87,6 +87,7 @@ class PlayerData:
     The fields correspond to the arguments of :func:`play`, except that ``predict`` is
     called ``predictions``, and that ``title`` and ``caption`` are required. The
     player first shows the run and the event in ``opens_at``, if that is given.
+    ``drawings`` has the encoded scenes of each run, if they have been drawn already.
 
     Raises:
         ValueError: The title or caption is empty; the id is not a slug; there are no
@@ -106,6 +107,7 @@ class PlayerData:
     pair: tuple[int, int] | None = None
     opening: bool = False
     opens_at: tuple[int, int] | None = None
+    drawings: Sequence[Any] = field(default=(), compare=False, repr=False)
     at_end: bool = False
 
     def __post_init__(self) -> None:
@@ -236,7 +238,9 @@ class PlayerData:
         label, trace = list(self.runs.items())[number]
         run = encode_run(trace, label, lines=False)
         self.style.tell(run, trace)
-        if self.scenes:
+        if self.drawings:
+            run["scenes"] = self.drawings[number]
+        elif self.scenes:
             run["scenes"] = [scene.encode(trace) for scene in self.scenes]
         splice(run)
         run["lines"] = self.lines(number)

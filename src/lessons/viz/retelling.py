@@ -125,8 +125,8 @@ def retold(
     """Describe runs of edited code, in the chapter's picture if it can draw them."""
     with suppress(Exception):  # A picture may rely on anything that the listing did.
         drawn = _narrated(replace(data, style=style, layout=layout))
-        drawn.document()
-        return drawn
+        runs = drawn.document()["runs"]
+        return replace(drawn, drawings=[run["scenes"] for run in runs if drawn.scenes])
     plain = _narrated(replace(data, layout=["lanes"]))
     return replace(plain, caption=f"{plain.caption} {CANNOT_DRAW}")
 

@@ -45,11 +45,11 @@ def test_an_exercise_is_solved_in_place_and_stays_solved(
     exercise.locator("summary").first.click()
     cell = exercise.locator("div.cell:not(.tag_hide-input)")
     check = "\nfrom lessons.classroom import check\ncheck('hash_ring/monotonicity', {})"
-    edit_and_run(cell, check.format("lambda *arguments: []"), "Done")
+    edit_and_run(cell, check.format("lambda *arguments: []"), "sample check")
     expect(page.locator(".lesson-solved")).to_have_count(0)
     solution = find("hash_ring/monotonicity").solution_source()
     name = solution.rpartition("def ")[2].partition("(")[0]
-    edit_and_run(cell, f"# Mine\n{solution}{check.format(name)}", "Done")
+    edit_and_run(cell, f"# Mine\n{solution}{check.format(name)}", "monotonicity: all")
     page.reload()
     cell.scroll_into_view_if_needed()
     expect(cell.locator(".cm-content").get_by_text("# Mine")).to_be_visible()

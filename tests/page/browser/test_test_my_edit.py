@@ -11,6 +11,7 @@ from tests.browser import save_screenshot
 from tests.page.browser.reader import TIMEOUT, Reader, confirming
 
 RAFT = "notebooks/agreement/raft"
+TO_BOTTOM = "cell => cell.scrollIntoView({ block: 'end', behavior: 'instant' })"
 
 
 def change(page: Page, old: str, new: str) -> Locator:
@@ -119,10 +120,10 @@ def test_a_suggested_edit_and_a_written_function_ignore_the_readers_edit(
     unsafe.get_by_role("button", name="The book's code").click()
     caption = unsafe.locator(".lp-caption:visible")
     expect(caption).to_have_text("The run ends.")
-    unsafe.get_by_role("button", name="Your code").click()
     (number,) = re.findall(r"in step (\d+) of", unsafe.inner_text())
-    unsafe.get_by_role("button", name=f"Step {number}", exact=True).click()
-    expect(caption).to_contain_text("The book's code does nothing", timeout=TIMEOUT)
+    unsafe.get_by_role("button", name=f"step {number}", exact=True).click()
+    expect(unsafe.locator(".is-flagged[aria-current=step]")).to_have_text(number)
+    expect(caption).to_contain_text("The book's code does not change")
 
     exercise = page.locator("#write-it-yourself")
     exercise.locator("summary").first.click()
@@ -135,9 +136,20 @@ def test_a_suggested_edit_and_a_written_function_ignore_the_readers_edit(
         expect(exercise.get_by_role("img", name="Solved")).to_have_count(0)
         cell.locator(".cm-content").press("Control+A")
         page.keyboard.insert_text(f"{code}\n{call}")
-        press(cell, "Run", verdict)
+        cell.locator(".cell_input").evaluate(TO_BOTTOM)
+        page.keyboard.press("Control+Enter")
+        expect(cell).to_contain_text(verdict, timeout=TIMEOUT)
+        expect(cell.locator(".lesson-verdict").first).to_be_in_viewport(ratio=0.9)
+        expect(cell.locator(".cm-content")).to_be_focused()
     expect(exercise.get_by_role("img", name="Solved")).to_be_visible()
     press(listing, "Test my edit", "NameError")
+
+    cell.locator(".cm-content").press("Control+A")
+    page.keyboard.insert_text(f"def on_accept(*_): all(iter(object, 0))\n{call}")
+    cell.get_by_role("button", name="Run cell").click()
+    expect(cell).to_contain_text(re.compile("Running … [a-z]"), timeout=TIMEOUT)
+    press(cell, "Stop", "” was running.")
+    expect(cell.locator(".lesson-report")).to_have_count(0)
     assert page.errors == []  # type: ignore[attr-defined]
 
 

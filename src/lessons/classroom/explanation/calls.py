@@ -12,7 +12,6 @@ from typing import Any
 
 from lessons.classroom.explanation.quoting import written
 from lessons.classroom.explanation.steps import (
-    MAX_COPIED,
     Reaction,
     Tracer,
     has_returned,
@@ -22,6 +21,7 @@ from lessons.classroom.explanation.values import Copier, Record
 from lessons.classroom.printed import Printed
 from lessons.node.disk import Store
 
+MAX_COPIED = 150_000  # Values, after which a recording ends.
 MAX_RIVALS = 20  # Calls with the same input that are compared.
 WRITES = ("put", "delete", "write", "append", "truncate", "rename", "remove", "sync")
 

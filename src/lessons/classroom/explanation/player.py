@@ -18,9 +18,8 @@ from lessons.viz.retelling import BOOKS_WORDING, CANNOT_DRAW
 YOURS = "Your code"
 BOOKS = "The book's code"
 DIFFERENCE = "the two versions differ"
-STALL_EVENTS = (
-    600  # To show after the explained step, as a stall mostly repeats itself.
-)
+AFTERMATH = 250  # Events to show after the step of a stall, which then repeats itself.
+MAX_PICTURED = 600  # Events of a stall. A chapter's picture is slow to draw.
 
 
 def play_both(
@@ -58,7 +57,11 @@ def play_stall(
 ) -> Player:
     """Return a player that opens at the explained step. A long run is cut short."""
     step = (why.event if why else None) or 0
-    length = STALL_EVENTS + (step if step <= 2 * MAX_EVENTS else 0)
+    length = AFTERMATH + (step if step <= 2 * MAX_EVENTS else 0)
+    if len(stalled) <= MAX_PICTURED:
+        length = max(len(stalled), AFTERMATH)
+    elif length > MAX_PICTURED:
+        view["layout"] = ["lanes"]
     shown = _start_of(book, length) if book else None
     scene = play_both(_start_of(stalled, length), shown, why, **view).scene
     marks = list(scene.marks)

@@ -32,7 +32,8 @@ from lessons.trace.events import (
     TraceEvent,
 )
 
-MAX_COPIED = 150_000  # Values, after which a recording ends.
+MAX_COPIED = 40_000  # Values, after which a recording ends if it has enough steps.
+MIN_STEPS = 80
 UNSYNCED = "leaves a write to its disk unsynced"
 SYNCED = "syncs its disk"
 EARLY = "sends before the sync has finished"
@@ -134,7 +135,7 @@ class Recorder:
         self.returned = []
         if next(self.numbers) in self.skipped:
             return
-        if self.copier.copied > MAX_COPIED:
+        if self.copier.copied > MAX_COPIED and len(self.steps) >= MIN_STEPS:
             raise RecordingFull
         own = [event for event in events if event.node == machine.name]
         causes = [each for each in own if isinstance(each, Delivered | Fired | Started)]

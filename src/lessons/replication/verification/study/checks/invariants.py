@@ -62,7 +62,7 @@ def spell_out(history: History) -> str:
 
 
 def FindsKnownBug(model: type[ServerModel]) -> str | None:
-    """Check that exploring a model of the faulty server finds its bug."""
+    """Exploring a model of the faulty server finds its bug."""
     result = minimal.explore(minimal.State(), model().steps, minimal.is_linearizable)
     if result.counterexample is None:
         return f"all {result.states} states pass, although the server has a bug"
