@@ -107,11 +107,10 @@ def test_a_second_reply_to_a_rejected_request_fails_an_example() -> None:
     assert failed == ["an old term or a gap is rejected"]
 
 
-@pytest.mark.usefixtures("low_limit")
-def test_a_loop_that_keeps_sending_is_ended_too() -> None:
+def test_a_loop_that_keeps_waiting_is_ended_too() -> None:
     async def asks_again(self: Any, peer: str) -> None:
         while peer:
-            await self.call(peer, GetHashes((1,)), timeout=0.2)
+            await self.sleep(10)
 
     failure = check("merkle_trees/differing_buckets", asks_again).first_failure
-    assert failure and failure.location.endswith("while peer:")
+    assert failure and failure.location.endswith("await self.sleep(10)")

@@ -23,7 +23,7 @@ from lessons.classroom.loop_limit import EndlessLoop, LoopLimit
 from lessons.classroom.printed import Printed, printed_text
 from lessons.node.awaits import check_awaits
 from lessons.node.errors import ForgottenAwait
-from lessons.sim import Simulation
+from lessons.sim import EndlessRun, Simulation
 
 if TYPE_CHECKING:
     from lessons.trace import Trace
@@ -102,6 +102,13 @@ def _outcome(sample: Sample, attempt: Any, is_plain: bool) -> Outcome:
         raise
     except (Exception, SystemExit) as error:
         outcome = _failed(claim, error, attempt)
+        # A loop that awaits something may reach the simulator's limits first.
+        is_late = outcome.is_indirect and isinstance(error, TimeoutError | EndlessRun)
+        if is_late and (frame := limit.latest):
+            words = (
+                "your code did not finish. It keeps repeating this line, or waits here"
+            )
+            outcome = Outcome(claim, words, location=_line(frame, frame.f_lineno))
     ON_EXAMPLE.get()("")
     return replace(outcome, printed=printed.take())
 

@@ -30,6 +30,7 @@ class LoopLimit:
         self.work = 0
         self.depth = 0  # The number of the reader's functions on the stack.
         self.first_lines: dict[FrameType, int] = {}
+        self.latest: FrameType | None = None  # The reader's function that ran last.
 
     def __call__(self, frame: FrameType, event: str, _: object) -> Tracer | None:
         """Count a call, and follow it if it is the reader's."""
@@ -44,6 +45,7 @@ class LoopLimit:
 
     def _follow(self, frame: FrameType, event: str, _: object) -> Tracer:
         self.work += 1
+        self.latest = frame
         self.depth -= event == "return"
         if event == "line" and self.work > MAX_WORK - WATCHED_WORK:
             line = frame.f_lineno
