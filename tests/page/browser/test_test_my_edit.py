@@ -123,7 +123,7 @@ def test_a_suggested_edit_and_a_written_function_ignore_the_readers_edit(
     (number,) = re.findall(r"in step (\d+) of", unsafe.inner_text())
     unsafe.get_by_role("button", name=f"step {number}", exact=True).click()
     expect(unsafe.locator(".is-flagged[aria-current=step]")).to_have_text(number)
-    expect(caption).to_contain_text("The book's code does not change")
+    expect(caption).to_contain_text("The book's code does not set promises")
 
     exercise = page.locator("#write-it-yourself")
     exercise.locator("summary").first.click()
