@@ -111,6 +111,8 @@ def test_a_visitor_can_crash_the_leader_without_scrolling(
     bottom = "it => it.getBoundingClientRect().bottom"
     for name in ("Crash leader", "n3, follower"):
         assert visitor.button(name).evaluate(bottom) <= LAPTOP["height"]
+    gap = "it => it.parentElement.clientWidth - it.offsetWidth"
+    assert page.locator(".ll-strip").evaluate(gap) <= 1
     visitor.press("Crash leader")
     visitor.sees("crashed", "svg")
     visitor.pictured(": leader in term 2")

@@ -108,6 +108,8 @@ def test_the_servers_send_and_store_the_same_without_their_wrappers(
         if issubclass(kind, Client):  # A watched client is also the workload.
             return kind
         inert = {"reply": Node.reply, "__module__": kind.__module__, "watched": ()}
+        if is_observer(next(each for each in kind.__mro__ if "call" in vars(each))):
+            inert["call"] = Node.call  # Its record depends on the other wrappers.
         return type(kind.__name__, (kind,), wrapped(kind) | inert)
 
     def messages(trace: Trace) -> list[object]:

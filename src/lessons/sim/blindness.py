@@ -82,7 +82,8 @@ def _base(kind: type) -> type:
 
 def _extensions(base: type, package: str) -> Iterator[type[Node]]:
     """Yield the classes of node that a package derives from ``base``."""
-    for kind in type.__subclasses__(base):
+    children: list[type] = base.__subclasses__()
+    for kind in children:
         if kind.__module__.startswith(package) and issubclass(kind, Node):
             if _base(kind) is _base(base):
                 yield kind
