@@ -51,6 +51,8 @@ sphinx:
       - python_in_page
       - search_ranking
       - strict_pages
+      - outdated_pages
+      - first_pages
     include_patterns: ["book/**", "notebooks/**"]  # Not a virtual environment, whatever its name.
     language: en
     numfig: false  # No figure is numbered, and looking for one loads every page in every build.
@@ -70,6 +72,7 @@ sphinx:
     html_static_path: [book/_static, src/lessons/viz/static, src/lessons/lab/static, src/lessons/page/static]
     html_css_files: [player.css, lab.css, results.css, run.css, book.css]
     html_js_files: [book.js, python.js, run.js, player.js, quiz.js, lab.js]
+    html_show_search_summary: false  # It downloads every result. search_scorer.js fetches those in view.
     html_copy_source: true
     mathjax_path: vendor/mathjax-tex-svg.js
     # The static form of a player wins over its live form, which needs a kernel.

@@ -4,11 +4,14 @@ The ``jupyter-book build`` command cannot use more than one core, so this module
 the function behind it.
 """
 
+import argparse
 import gc
+import json
 import os
 import sys
 from collections.abc import Iterator
 from functools import cache, partial
+from pathlib import Path
 from types import ModuleType
 from typing import Any
 from unittest.mock import patch
@@ -26,7 +29,9 @@ from sphinx.search.en import SearchEnglish
 from sphinx.util.console import nocolor
 from sphinx.util.parallel import ParallelTasks, make_chunks
 
+from tools import sources
 from tools.environment import ROOT
+from tools.notebooks.links import curriculum
 from tools.slides.deck import publish
 
 MAX_WORKERS = 4  # Each worker holds a copy of Sphinx's environment.
@@ -115,8 +120,27 @@ def avoid_repeated_work() -> None:
         setattr(owner, name, cache(getattr(owner, name)))
 
 
+def first_pages() -> list[str]:
+    """Return the files of the landing page and the short route."""
+    route = [slug for slug, entry in curriculum().items() if entry.get("short_route")]
+    chapters = [path for path in sources.notebooks() if path.stem in route]
+    return [str(path) for path in (ROOT / "book" / "index.md", *chapters)]
+
+
+def _options() -> argparse.Namespace:
+    parser = argparse.ArgumentParser(prog="python -m tools.pages")
+    parser.add_argument("target", type=Path)
+    parser.add_argument("--changed", type=Path, help="a JSON list of changed files")
+    parser.add_argument("--preview", action="store_true", help="only the first pages")
+    parser.add_argument("--python", action="store_true", help="the site has Python")
+    return parser.parse_args()
+
+
 def main() -> int:
     """Build the outdated pages and the slides. Return 1 on any warning, else 0."""
+    options = _options()
+    first = first_pages() if options.preview else []
+    changed = json.loads(options.changed.read_text()) if options.changed else []
     # Sphinx creates millions of long-lived nodes, which the garbage collector would
     # otherwise scan over and over.
     gc.set_threshold(200_000, 50, 100)
@@ -132,20 +156,29 @@ def main() -> int:
     os.environ["LESSON_SLIDES"] = "slides"  # The chapters link to this folder.
     result = build_sphinx(
         ROOT,
-        ROOT / "_build" / "html",
+        options.target,
+        filenames=first,
         noconfig=True,
         path_config=ROOT / "_config.yml",
         confoverrides={
             "external_toc_path": (ROOT / "_toc.yml").as_posix(),
             "latex_individualpages": False,
+            # A list of the files to exclude would change with every stray notebook,
+            # and Sphinx would then read all pages again.
+            "external_toc_exclude_missing": False,
+            "include_patterns": sources.pages(),
+            "changed_files": changed,
+            "first_pages": first,
+            "python_in_page": options.python,
         },
-        warningiserror=True,
+        warningiserror=not options.preview,
         keep_going=True,
-        jobs=min(os.cpu_count() or 1, MAX_WORKERS),
+        jobs=1 if options.preview else min(os.cpu_count() or 1, MAX_WORKERS),
     )
     if result != 0:
         return 1
-    publish(ROOT / "_build" / "html" / "slides")
+    if not options.preview:
+        publish(options.target / "slides")
     return 0
 
 

@@ -1,112 +1,112 @@
-"""Build the site and serve it on this machine: python -m tools.site build|serve"""
+"""Build the site and serve it on this machine: python -m tools.site build|serve
+
+A build works on a copy of the last successful one, and replaces it only at the end.
+After an error or Ctrl-C, the next build therefore starts from the same point.
+"""
 
 import argparse
-import errno
-import hashlib
 import json
 import os
 import re
 import shutil
-import socket
 import subprocess
 import sys
 import time
-from collections.abc import Iterable, Iterator
-from concurrent.futures import ThreadPoolExecutor
-from contextlib import suppress
-from functools import partial
-from http.server import SimpleHTTPRequestHandler, ThreadingHTTPServer
-from mimetypes import MimeTypes
+from collections.abc import Callable, Iterable, Iterator
+from concurrent.futures import Future, ThreadPoolExecutor
+from html import escape
 from pathlib import Path
+from threading import Thread
 from typing import Any
 
 from filelock import FileLock
 
-from tools.environment import CONTENTS_PAGE, ROOT
+from tools import sources
+from tools.environment import ROOT
 from tools.live import core, lite, node
 from tools.live.packages import NotFetched
+from tools.server import (
+    FILES,
+    LOOPBACK,
+    PORT,
+    BookServer,
+    address_for,
+    port_from,
+    server,
+)
 
 BUILD = ROOT / "_build"
 HTML = BUILD / "html"
-DOCTREES = BUILD / ".doctrees"
-#: Records what the last successful build was made from.
-STATE = BUILD / "site.json"
-SOURCES = (
-    "_config.yml",
-    "_toc.yml",
-    "requirements.txt",
-    "book",
-    "notebooks",
-    "src/lessons",
-    "exercises",
-    "tools/live",
-    "tools/slides",
-    "benchmarks/results",
-)
-NOT_SOURCE = {"__pycache__", ".ipynb_checkpoints", Path(CONTENTS_PAGE).name}
+#: Sphinx's caches from the last successful build, and a record of its sources.
+LAST = BUILD / "site" / "last"
+RECORD = "record.json"
+DRAFT = BUILD / "site" / "draft"
+PREVIEW = BUILD / "site" / "preview"
+RETIRED = BUILD / "site" / "retired"
 PYTHON = {"live": "for Python in the pages", "lite": "for JupyterLite"}
-PORT = 8000
-LOOPBACK = "127.0.0.1"
-#: The first level-one heading in the JSON of a notebook.
-TITLE = re.compile(rb'^ *"# .*', re.MULTILINE)
+PYTHON_TAG = re.compile(rb'<meta name="lesson-python" content="([^"]*)')
 SPHINX_PROGRESS = re.compile(r"([a-z ]+)\.\.\. \[ *(\d+)%\]")
 STAGES = {
-    "reading sources": "Reading the chapters",
+    "reading sources": "Reading the pages",
     "writing output": "Writing the pages",
     "highlighting module code": "Writing the source pages",
 }
+FAILURE_NOTICE = 3  # Seconds in which a waiting page can learn that the build failed.
+
+Record = dict[str, Any]
 
 
-def build() -> Path:
+def build(on_preview: Callable[[Path], None] | None = None) -> Path:
     """Bring the site up to date and return its directory.
 
-    If only the contents of notebooks have changed, only their pages are rebuilt. Any
-    other change can affect every page, so the site is then built from scratch.
+    If only pages or the chapters' own code have changed, only the affected pages are
+    rebuilt. After any other change, the site is built from scratch.
+
+    Args:
+        on_preview: If given, a build from scratch first writes the landing page and
+            the short route to another folder, and calls this function with it.
 
     Raises:
         SystemExit: If Sphinx reports a warning or a download fails.
     """
-    BUILD.mkdir(exist_ok=True)
+    LAST.parent.mkdir(parents=True, exist_ok=True)
     with FileLock(BUILD / "site.lock"):
-        sources = fingerprint()
-        previous = _previous_build()
-        if previous.get("sources") == sources:
-            return HTML
-        STATE.unlink(missing_ok=True)
         started = time.monotonic()
-        if previous and previous["sources"]["shared"] == sources["shared"]:
-            python = previous["python"]
-            _update_notebooks(python)
-        else:
-            python = _build_everything()
-        STATE.write_text(json.dumps({"sources": sources, "python": python}))
+        repository = os.environ.get("BOOK_REPOSITORY", "")
+        record: Record = {
+            "settings": [str(ROOT), has_python(), repository, sources.pages()],
+            "sources": sources.digests(),
+            "bytecode": has_python() and node.is_installed(),
+        }
+        last = _reusable_build(record)
+        if last and all(last[key] == record[key] for key in record):
+            return HTML
+        try:
+            _build_draft(record, last, on_preview)
+        except NotFetched as error:
+            sys.exit(f"{error}\nThe site was not built.")
+        _publish(record)
         print(f"Built the site in {time.monotonic() - started:.0f} s.", flush=True)
     return HTML
 
 
-def _previous_build() -> dict[str, Any]:
-    if not (STATE.is_file() and HTML.is_dir()):
-        return {}
-    state: dict[str, Any] = json.loads(STATE.read_text())
-    return state
+def _reusable_build(record: Record) -> Record | None:
+    """Return the record of the last build, if the next one can start from it."""
+    if not (LAST / RECORD).is_file():
+        return None
+    last: Record = json.loads((LAST / RECORD).read_text())
+    if last["settings"] != record["settings"] or last["output"] != _output():
+        return None
+    for name in sources.differences(last["sources"], record["sources"]):
+        if sources.affects_every_page(name):
+            print(f"Building every page, because {name} has changed.", flush=True)
+            return None
+    return last
 
 
-def fingerprint() -> dict[str, str]:
-    """Return one digest of the notebooks, and one of what all pages depend on."""
-    notebooks = hashlib.sha256()
-    repository = os.environ.get("BOOK_REPOSITORY", "")
-    settings = (has_python(), node.is_installed(), is_for_one_chapter(), repository)
-    shared = hashlib.sha256(repr(settings).encode())
-    for path in sorted(_source_files()):
-        content = path.read_bytes()
-        if path.suffix == ".ipynb":
-            notebooks.update(hashlib.sha256(content).digest())
-            # A chapter's title appears in the sidebar of every page.
-            title = TITLE.search(content)
-            content = title[0] if title else b""
-        shared.update(f"{path.relative_to(ROOT)}\0".encode())
-        shared.update(hashlib.sha256(content).digest())
-    return {"notebooks": notebooks.hexdigest(), "shared": shared.hexdigest()}
+def _output(site: Path = HTML) -> list[str]:
+    """Return digests that reveal whether ``jupyter-book`` has overwritten the site."""
+    return [sources.digest(site / it) for it in ("book/index.html", "searchindex.js")]
 
 
 def has_python() -> bool:
@@ -130,69 +130,97 @@ def omit_python_if_unavailable() -> None:
         os.environ["LIVE"] = "0"
 
 
-def is_for_one_chapter() -> bool:
-    """Return whether only one chapter is tested, so that other pages may be stale."""
-    return bool(os.environ.get("LESSONS_ONLY"))
-
-
-def _source_files() -> Iterator[Path]:
-    for name in SOURCES:
-        top = ROOT / name
-        for path in top.rglob("*") if top.is_dir() else [top]:
-            if path.is_file() and NOT_SOURCE.isdisjoint(path.parts):
-                yield path
-
-
-def _build_everything() -> dict[str, Any] | None:
-    """Build the whole site, and return the description of its Python, if any."""
-    if is_for_one_chapter():
-        stale = [HTML / name for name in PYTHON]
-    else:
-        stale = [HTML, DOCTREES]
-    for directory in stale:
-        shutil.rmtree(directory, ignore_errors=True)
-    HTML.mkdir(exist_ok=True)
-    (HTML / ".nojekyll").touch()  # Otherwise GitHub Pages leaves out _static.
-    if not has_python():
-        _run_sphinx(None)
-        return None
-    print("Packaging Python for the browser", flush=True)
-    try:
-        built = core.build(HTML / "live")
-    except NotFetched as error:
-        sys.exit(f"{error}\nThe site was not built.")
-    # JupyterLite is built elsewhere, because the Sphinx extensions rewrite every page
-    # that they find in the site.
-    staging = BUILD / lite.FOLDER
-    shutil.rmtree(staging, ignore_errors=True)
+def _build_draft(
+    record: Record, last: Record | None, on_preview: Callable[[Path], None] | None
+) -> None:
+    """Build the whole site in DRAFT, and add its Python to the record."""
+    _remove(DRAFT)
+    site = DRAFT / "html"
+    changed = sources.differences(last["sources"], record["sources"]) if last else []
+    if last:
+        shutil.copytree(LAST, DRAFT)
+        shutil.copytree(HTML, site)
+    site.mkdir(parents=True, exist_ok=True)
+    (site / ".nojekyll").touch()  # Otherwise GitHub Pages leaves out _static.
+    # These wait outside, because our extensions rewrite every page in the site.
+    _move_python(site, DRAFT)
+    is_packaged = last and last["bytecode"] == record["bytecode"]
+    if not is_packaged or any(name.startswith(sources.PACKAGED) for name in changed):
+        _remove(DRAFT / "live", DRAFT / lite.FOLDER)
+    elif any(name.endswith(".ipynb") for name in changed):
+        _remove(DRAFT / lite.FOLDER)
     with ThreadPoolExecutor() as pool:
-        jupyterlite = pool.submit(lite.build, staging, built)
-        _run_sphinx(built.described())
+        python = pool.submit(_package_python, last)
+        if on_preview and not last and _build_preview(python):
+            on_preview(PREVIEW / "html")
+        jupyterlite = pool.submit(_build_jupyterlite, python)
+        _run_sphinx(changed)
         jupyterlite.result()
-    staging.rename(HTML / lite.FOLDER)
-    return built.described()
+    if built := python.result():
+        _describe_python(site, built)
+        record["python"] = vars(built)
+    _move_python(DRAFT, site)
 
 
-def _update_notebooks(python: dict[str, Any] | None) -> None:
-    """Rebuild the pages of the notebooks that have changed."""
-    if python is None:
-        _run_sphinx(None)
-        return
-    staging = BUILD / lite.FOLDER
-    shutil.rmtree(staging, ignore_errors=True)
-    (HTML / lite.FOLDER).rename(staging)
-    _run_sphinx(python)
-    lite.copy_notebooks(staging)
-    staging.rename(HTML / lite.FOLDER)
+def _remove(*folders: Path) -> None:
+    for folder in filter(Path.exists, folders):
+        shutil.rmtree(folder)
 
 
-def _run_sphinx(python: dict[str, Any] | None) -> None:
-    """Run Sphinx, telling the pages where ``python`` is. Warnings go to stderr."""
-    description = json.dumps(python) if python else ""
+def _move_python(source: Path, target: Path) -> None:
+    for name in PYTHON:
+        if (source / name).exists():
+            (source / name).rename(target / name)
+
+
+def _package_python(last: Record | None) -> core.Built | None:
+    if not has_python():
+        return None
+    if last and (DRAFT / "live").exists():
+        return core.Built(**last["python"])
+    print("Packaging Python for the browser\n", end="", flush=True)
+    return core.build(DRAFT / "live")
+
+
+def _build_jupyterlite(python: Future[core.Built | None]) -> None:
+    if (built := python.result()) and not (DRAFT / lite.FOLDER).exists():
+        lite.build(DRAFT / lite.FOLDER, built)
+
+
+def _describe_python(site: Path, built: core.Built) -> None:
+    """Fill in the tag that tells each page where Python's files are."""
+    description = escape(json.dumps(built.described())).encode()
+    for path in site.rglob("*.html"):
+        page = path.read_bytes()
+        if (tag := PYTHON_TAG.search(page)) and tag[1] != description:
+            path.write_bytes(page[: tag.start(1)] + description + page[tag.end(1) :])
+
+
+def _build_preview(python: Future[core.Built | None]) -> bool:
+    """Write the first pages and return success. The real build reports any errors."""
+    print("Writing the short route first\n", end="", flush=True)
+    _remove(PREVIEW)
+    command = _sphinx_command(PREVIEW, "--preview")
+    if subprocess.run(command, cwd=ROOT, capture_output=True).returncode:
+        return False
+    if built := python.result():
+        _describe_python(PREVIEW / "html", built)
+        shutil.copytree(DRAFT / "live", PREVIEW / "html" / "live")
+    return True
+
+
+def _sphinx_command(folder: Path, *options: str) -> list[str]:
+    command = [sys.executable, "-u", "-m", "tools.pages", str(folder / "html")]
+    return [*command, *options, *(["--python"] if has_python() else [])]
+
+
+def _run_sphinx(changed: list[str]) -> None:
+    """Update the draft's pages after some files have changed. Warnings go to stderr."""
+    listed = DRAFT / "changed.json"
+    listed.write_text(json.dumps(changed))
     with subprocess.Popen(
-        [sys.executable, "-u", "-m", "tools.pages"],
+        _sphinx_command(DRAFT, f"--changed={listed}"),
         cwd=ROOT,
-        env={**os.environ, "LESSON_PYTHON": description},
         stdout=subprocess.PIPE,
         text=True,
         errors="replace",
@@ -201,9 +229,28 @@ def _run_sphinx(python: dict[str, Any] | None) -> None:
         for message in progress(sphinx.stdout):
             print(message, flush=True)
     if sphinx.returncode:
-        # With its cache, Sphinx would not repeat the warnings in the next build.
-        shutil.rmtree(DOCTREES, ignore_errors=True)
         sys.exit("The site was not built. See the messages above.")
+
+
+def _publish(record: Record) -> None:
+    """Replace the site and the last build with the draft."""
+    # If a file was saved during the build, the pages may show either version.
+    for name in sources.differences(record["sources"], sources.digests()):
+        record["sources"][name] = "unknown"
+    record["output"] = _output(DRAFT / "html")
+    (DRAFT / RECORD).write_text(json.dumps(record))
+    old = DRAFT.with_name("old")
+    _remove(old)
+    old.mkdir()
+    with FILES:
+        for folder in filter(Path.exists, (LAST, HTML, RETIRED)):
+            folder.rename(old / folder.name)
+        (DRAFT / "html").rename(HTML)
+        DRAFT.rename(LAST)
+        if (old / "html" / "live").exists():
+            RETIRED.mkdir()
+            (old / "html" / "live").rename(RETIRED / "live")
+    _remove(old)
 
 
 def progress(lines: Iterable[str]) -> Iterator[str]:
@@ -236,62 +283,10 @@ def size(folder: Path) -> str:
     )
 
 
-class _Quiet(SimpleHTTPRequestHandler):
-    # Python's own table, because the Windows registry may call scripts text/plain.
-    extensions_map = MimeTypes().types_map[True] | {".wasm": "application/wasm"}
-
-    def handle(self) -> None:
-        """Serve a reader, who may leave the page during a download."""
-        with suppress(ConnectionError):
-            super().handle()
-
-    def log_message(self, format: str, *args: object) -> None:
-        """Do not log requests."""
-
-
-def server(
-    port: int | None, folder: Path = HTML, host: str = LOOPBACK
-) -> ThreadingHTTPServer:
-    """Return an HTTP server for ``folder``, by default on the loopback interface.
-
-    Without a port it uses 8000, or any free port if 8000 is taken.
-
-    Raises:
-        OSError: If the requested port is taken.
-    """
-    handler = partial(_Quiet, directory=str(folder))
-    try:
-        return ThreadingHTTPServer((host, PORT if port is None else port), handler)
-    except OSError as error:
-        if port is not None or error.errno != errno.EADDRINUSE:
-            raise
-        return ThreadingHTTPServer((host, 0), handler)
-
-
-def address_for(host: str) -> str:
-    """Return the address for readers to type, resolving 0.0.0.0 to a real one."""
-    if host not in ("0.0.0.0", "::"):
-        return host
-    with socket.socket(socket.AF_INET, socket.SOCK_DGRAM) as probe:
-        try:
-            # Connecting a UDP socket sends nothing, but selects a source address.
-            probe.connect(("192.0.2.1", 9))
-            return str(probe.getsockname()[0])
-        except OSError:
-            return socket.gethostname()
-
-
-def port_from(text: str) -> int | None:
-    """Read BOOK_PORT; None when it is empty."""
-    if text and not (text.isdecimal() and int(text) < 65536):
-        sys.exit(f"BOOK_PORT is {text!r}; it must be a number from 0 to 65535")
-    return int(text) if text else None
-
-
 def serve(port: int | None, host: str = LOOPBACK) -> None:
-    """Serve the site until Ctrl-C; print its address first."""
+    """Print the address, and serve the site during its build and until Ctrl-C."""
     try:
-        site = server(port, host=host)
+        site = server(port, HTML, host)
     except OSError as error:
         sys.exit(
             f"Cannot listen on {host}:{port or PORT} ({error.strerror}). "
@@ -299,10 +294,36 @@ def serve(port: int | None, host: str = LOOPBACK) -> None:
         )
     address = f"http://{address_for(host)}:{site.server_port}/"
     print(f"The book is open at {address}   (press Ctrl-C to stop)", flush=True)
+    site.state = "building"
+    site.retired = RETIRED
+    Thread(target=site.serve_forever, daemon=True).start()
     try:
-        site.serve_forever()
+        _build_while_serving(site, address)
+        while True:
+            time.sleep(3600)
     except KeyboardInterrupt:
         print()
+
+
+def _build_while_serving(site: BookServer, address: str) -> None:
+    def show(preview: Path) -> None:
+        site.preview = preview
+        print(f"You can read the short route now, at {address}", flush=True)
+
+    try:
+        # Only here: a site that is built for testing or publishing must be complete.
+        omit_python_if_unavailable()
+        build(show)
+    except (Exception, SystemExit):
+        site.state = "failed"
+        if site.has_waiting_reader:
+            time.sleep(FAILURE_NOTICE)
+        raise
+    with FILES:
+        site.state = "ready"
+        site.preview = None
+    _remove(PREVIEW)
+    print(f"The whole book is ready at {address}", flush=True)
 
 
 def main() -> None:
@@ -312,12 +333,9 @@ def main() -> None:
     command = parser.parse_args().command
     port = port_from(os.environ.get("BOOK_PORT", ""))
     if command == "serve":
-        # A site that is built for testing or publishing must be complete.
-        omit_python_if_unavailable()
-    folder = build().relative_to(ROOT)
-    if command == "serve":
         serve(port, os.environ.get("BOOK_HOST") or LOOPBACK)
     else:
+        folder = build().relative_to(ROOT)
         print(f"Open {folder / 'index.html'}. The site takes {size(HTML)}.")
 
 

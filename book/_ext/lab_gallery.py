@@ -2,6 +2,7 @@
 
 import json
 import re
+import shutil
 from base64 import b64decode
 from collections.abc import Iterator
 from html import escape
@@ -13,6 +14,7 @@ from lesson_book import FromCurriculum
 from sphinx.application import Sphinx
 
 FEATURED = ("raft", "hash_ring", "crdts")
+THUMBNAILS = "_static/labs"
 LAB = re.compile(r'<div class="lesson-lab" [^>]* id="([^"]+)">.*?base64,([^"]+)"', re.S)
 
 
@@ -39,6 +41,7 @@ class LabGallery(FromCurriculum):
 
     def markdown(self) -> Iterator[str]:
         """Write a grid of links under a heading for each stage."""
+        shutil.rmtree(Path(self.env.app.outdir, THUMBNAILS), ignore_errors=True)
         parts = self.parts()
         chapters = {each.slug: each for part in parts for each in part.contents}
         yield from self._grid("Start here", [chapters[slug] for slug in FEATURED], 1)
@@ -49,7 +52,7 @@ class LabGallery(FromCurriculum):
     def _grid(
         self, heading: str, chapters: list[Chapter], limit: int | None = None
     ) -> Iterator[str]:
-        folder = Path(self.env.app.outdir, "_static", "labs")
+        folder = Path(self.env.app.outdir, THUMBNAILS)
         folder.mkdir(parents=True, exist_ok=True)
         yield from (f"## {heading}", "", '<ul class="lab-gallery">')
         for chapter in chapters:

@@ -14,6 +14,7 @@ from zlib import crc32
 from curriculum_data import CONTENTS, DATA, ELECTIVES, Chapter, Part, read_curriculum
 from docutils import nodes
 from generated_markdown import MarkdownDirective
+from outdated_pages import note_code
 from problem_sheets import ProblemSheet
 from sphinx.application import Sphinx
 from sphinx.config import Config
@@ -51,6 +52,7 @@ class LessonPlayer(SphinxDirective):
         self.env.note_dependency(
             inspect.getfile(import_module(target.partition(":")[0]))
         )
+        note_code(self.env, target.partition(":")[0])
         return [nodes.raw("", html, format="html")]
 
 

@@ -1,10 +1,9 @@
 """Tell each page where to find Python for the browser.
 
-tools.site passes the configuration in LESSON_PYTHON. If that is unset, as with LIVE=0,
-no tags are added, and python.js explains why it cannot start.
+tools.site sets ``python_in_page``, and fills in the configuration when it has packaged
+Python. Otherwise, as with LIVE=0, there are no tags, and python.js says so.
 """
 
-import os
 from html import escape
 
 from sphinx.application import Sphinx
@@ -17,10 +16,9 @@ def add_meta_tags(
     app: Sphinx, page: str, template: str, context: dict[str, str], doctree: object
 ) -> None:
     """Add meta tags for the configuration and, in a chapter, its JupyterLite URL."""
-    python = os.environ.get("LESSON_PYTHON")
-    if not python:
+    if not app.config.python_in_page:
         return
-    tags = [META.format("lesson-python", escape(python))]
+    tags = [META.format("lesson-python", "")]
     if page.startswith(NOTEBOOKS):
         notebook = (
             f"lite/notebooks/index.html?path={page.removeprefix(NOTEBOOKS)}.ipynb"
@@ -31,5 +29,6 @@ def add_meta_tags(
 
 def setup(app: Sphinx) -> dict[str, object]:
     """Called by Sphinx."""
+    app.add_config_value("python_in_page", False, "html")
     app.connect("html-page-context", add_meta_tags)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

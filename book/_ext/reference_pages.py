@@ -24,6 +24,7 @@ from core_path import reading_order
 from curriculum_data import Chapter, read_curriculum
 from docutils import nodes
 from generated_markdown import MarkdownDirective, escaped, table
+from outdated_pages import note_code
 from sphinx.application import Sphinx
 from sphinx.ext.napoleon import Config
 from sphinx.ext.napoleon.docstring import GoogleDocstring
@@ -349,6 +350,7 @@ class ChapterReference(MarkdownDirective):
         self.assert_has_content()
         chapter = chapters()[self.env.docname.rpartition("/")[2]]
         package = import_module(chapter.package)
+        note_code(self.env, chapter.package)
         yield from ("## Overview and example", "")
         yield f"`{chapter.package}` is the full implementation for the chapter"
         yield f"[{chapter.name}](/{chapter.page}.ipynb). The chapter's own, shorter"
@@ -381,13 +383,18 @@ class ChapterPackages(MarkdownDirective):
             rows = [
                 (
                     f"[{chapter.name}](/{chapter.reference}.md)",
-                    summary(import_module(chapter.package)),
+                    self._summary(chapter),
                 )
                 for chapter in part.chapters
                 if chapter.ready
             ]
             yield from (f"## {part.name}", "")
             yield from table(("Package", "Contents"), rows)
+
+    def _summary(self, chapter: Chapter) -> str:
+        package = import_module(chapter.package)
+        self.env.note_dependency(inspect.getfile(package))
+        return summary(package)
 
 
 class Exports(MarkdownDirective):
@@ -399,6 +406,7 @@ class Exports(MarkdownDirective):
     def markdown(self) -> Iterator[str]:
         """Document the names, and remember them until the end of the page."""
         package = import_module(self.arguments[0])
+        note_code(self.env, package.__name__)
         shown = self.env.temp_data.setdefault(f"exports:{package.__name__}", set())
         remaining = [name for name in package.__all__ if name not in shown]
         names = " ".join(self.content).split() or remaining

@@ -7,13 +7,16 @@ gives them to the scorer in ``search_scorer.js``.
 
 import json
 import re
+from bisect import insort
 from functools import cache
+from operator import itemgetter
 from pathlib import Path
 
 import yaml
 from curriculum_data import ROOT, read_curriculum
 from docutils import nodes
 from sphinx.application import Sphinx
+from sphinx.search import js_index
 
 KEYWORDS = ROOT / "book" / "keywords.yml"
 SCORER = Path(__file__).with_name("search_scorer.js")
@@ -49,8 +52,39 @@ def install_scorer(app: Sphinx) -> None:
     app.config.html_search_scorer = str(path)
 
 
+def keep_index_entries(app: Sphinx) -> None:
+    """Keep the terms and names of the pages that this build does not write again.
+
+    Sphinx restores their words from the previous search index, but not those entries.
+    """
+    path = Path(app.outdir, "searchindex.js")
+    if not path.is_file():
+        return
+    old = js_index.loads(path.read_text(encoding="utf8"))
+    written: set[str] = set()
+
+    def complete(app: Sphinx, error: Exception | None) -> None:
+        if error or not written:
+            return
+        new = js_index.loads(path.read_text(encoding="utf8"))
+        numbers = {page: number for number, page in enumerate(new["docnames"])}
+        for entry, places in old["indexentries"].items():
+            for number, *place in places:
+                page = old["docnames"][number]
+                if page in numbers and page not in written:
+                    kept = new["indexentries"].setdefault(entry, [])
+                    insort(kept, [numbers[page], *place], key=itemgetter(0))
+        for kind in ("terms", "titleterms"):  # Drop the words that no page has now.
+            new[kind] = {word: on for word, on in new[kind].items() if on != []}
+        path.write_text(js_index.dumps(new), encoding="utf8")
+
+    app.connect("doctree-resolved", lambda app, doctree, page: written.add(page))
+    app.connect("build-finished", complete)
+
+
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.connect("config-inited", lambda app, config: install_scorer(app))
+    app.connect("builder-inited", keep_index_entries)
     app.connect("doctree-read", add_keywords)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

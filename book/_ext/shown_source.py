@@ -7,11 +7,13 @@ chapter.
 """
 
 import re
+from hashlib import sha256
 from pathlib import Path
-from typing import Any
+from typing import Any, NamedTuple
 
 from docutils import nodes
 from sphinx.application import Sphinx
+from sphinx.environment import BuildEnvironment
 from sphinx.errors import PycodeError
 from sphinx.ext import viewcode
 from sphinx.pycode import ModuleAnalyzer
@@ -27,42 +29,82 @@ BACKLINK = re.compile(
 CONTENTS = "sbt-sidebar-nav.html"
 
 
+class Shown(NamedTuple):
+    """A definition on a page. ``package`` exports it, or is empty in a chapter."""
+
+    module: str
+    name: str
+    package: str
+
+
 def note_shown_source(app: Sphinx, doctree: nodes.document) -> None:
-    """Register every piece of source that a document shows."""
-    for raw in doctree.findall(nodes.raw):
-        for path, name in LINK.findall(raw.astext()):
-            _register(app, path.replace("/", "."), name)
-            # viewcode would keep an existing page, which may lack the new anchor.
-            Path(app.outdir, "_modules", f"{path}.html").unlink(missing_ok=True)
+    """Record every definition to whose source a document links."""
+    shown = [
+        Shown(path.replace("/", "."), name, "")
+        for raw in doctree.findall(nodes.raw)
+        for path, name in LINK.findall(raw.astext())
+    ]
+    for link in doctree.findall(viewcode.viewcode_anchor):
+        module = link["reftarget"].removeprefix("_modules/").replace("/", ".")
+        shown.append(Shown(module, link["refid"], link.parent["module"]))
+    app.env.metadata[app.env.docname]["shown_source"] = shown
 
 
-def _register(app: Sphinx, module: str, name: str) -> None:
-    # This is viewcode's own registry of modules.
-    modules: dict[str, Any] = app.env.__dict__.setdefault("_viewcode_modules", {})
-    if not modules.get(module):
-        try:
-            # Importing a chapter takes much longer than reading one of its files.
-            if file := source_file(app, module):
-                analyzer = ModuleAnalyzer.for_file(file, module)
-            else:
-                analyzer = ModuleAnalyzer.for_module(module)
-            analyzer.find_tags()
-        except PycodeError as error:
-            logger.warning(
-                "%s shows %s of %s: %s", app.env.docname, name, module, error
-            )
-            return
-        modules[module] = analyzer.code, analyzer.tags, {}, module
-    _, tags, used, _ = modules[module]
-    if name not in tags:
-        logger.warning(
-            "%s shows %s, which is not in %s: make notebooks",
-            app.env.docname,
-            name,
-            module,
-        )
-    else:
-        used.setdefault(name, app.env.docname)
+def register_modules(app: Sphinx, env: BuildEnvironment) -> None:
+    """Fill viewcode's registry of modules from the records of all pages.
+
+    viewcode keeps only one page for each definition, so its own entries depend on which
+    pages were read in this build, and in what order.
+    """
+    known = vars(env).get("_viewcode_modules", {})
+    links = [
+        (page, shown)
+        for page in sorted(env.all_docs)
+        for shown in env.metadata[page].get("shown_source", ())
+    ]
+    links.sort(key=lambda link: not link[1].package)  # Reference pages come first.
+    modules: dict[str, Any] = {}
+    for page, (module, name, package) in links:
+        if module not in modules:
+            code, tags = _analyse(app, module, known.get(module))
+            modules[module] = code, tags, {}, package or module
+        _, tags, used, _ = modules[module]
+        if name in tags:
+            used.setdefault(name, page)
+        else:
+            message = "%s shows %s, which is not in %s: run make notebooks"
+            logger.warning(message, page, name, module)
+    vars(env)["_viewcode_modules"] = modules
+    _delete_outdated_pages(app, modules)
+
+
+def _analyse(app: Sphinx, module: str, entry: Any) -> tuple[str, dict[str, Any]]:
+    """Return a module's code and definitions, from its entry if that is current."""
+    try:
+        # Importing a chapter takes much longer than reading one of its files.
+        if file := source_file(app, module):
+            analyzer = ModuleAnalyzer.for_file(file, module)
+        else:
+            analyzer = ModuleAnalyzer.for_module(module)
+        if entry and entry[0] == analyzer.code:
+            return analyzer.code, entry[1]
+        analyzer.find_tags()
+    except PycodeError as error:
+        logger.warning("%s has no source page: %s", module, error)
+        return "", {}
+    return analyzer.code, analyzer.tags
+
+
+def _delete_outdated_pages(app: Sphinx, modules: dict[str, Any]) -> None:
+    """Delete the source pages that would now differ. viewcode compares only dates."""
+    current = {
+        (module, sha256(repr((code, used, package)).encode()).digest())
+        for module, (code, _, used, package) in modules.items()
+    }
+    for module, _ in current ^ vars(app.env).get("lesson_source_pages", set()):
+        page = Path(app.outdir, "_modules", *module.split(".")).with_suffix(".html")
+        page.unlink(missing_ok=True)
+    vars(app.env)["lesson_source_pages"] = current
 
 
 def fix_backlinks(
@@ -97,13 +139,6 @@ def omit_contents(
         context["sidebars"] = [name for name in context["sidebars"] if name != CONTENTS]
 
 
-def forget_modules_without_source(app: Sphinx, env: object) -> None:
-    """Keep modules such as ``builtins`` out of the index, where they have no page."""
-    modules = vars(env).get("_viewcode_modules", {})
-    for name in [name for name, entry in modules.items() if not entry]:
-        del modules[name]
-
-
 def source_file(app: Sphinx, modname: str) -> str | None:
     """Return the file of one of the book's modules, without importing it."""
     path = Path(app.srcdir, "src", *modname.split("."))
@@ -116,8 +151,8 @@ def setup(app: Sphinx) -> dict[str, Any]:
     app.setup_extension("sphinx.ext.viewcode")
     # viewcode would import every module just to see whether its page is out of date.
     viewcode.get_module_filename = source_file
-    app.connect("env-updated", forget_modules_without_source)
-    app.connect("doctree-read", note_shown_source)
+    app.connect("env-updated", register_modules)
+    app.connect("doctree-read", note_shown_source, priority=600)  # after viewcode
     app.connect("html-page-context", fix_backlinks)
     app.connect("html-page-context", omit_contents, priority=400)  # before the theme
     return {"parallel_read_safe": True, "parallel_write_safe": True}

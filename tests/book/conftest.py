@@ -8,6 +8,7 @@ from pathlib import Path
 
 import pytest
 
+from tools import server as serving
 from tools import site as builder
 
 
@@ -23,7 +24,7 @@ def address(site: Path, tmp_path_factory: pytest.TempPathFactory) -> Iterator[st
     top = tmp_path_factory.mktemp("served")
     (top / "some").mkdir()
     (top / "some" / "book").symlink_to(site)
-    server = builder.server(0, top)
+    server = serving.server(0, top)
     threading.Thread(target=server.serve_forever, daemon=True).start()
     yield f"http://127.0.0.1:{server.server_port}/some/book"
     server.shutdown()

@@ -21,7 +21,7 @@ from lessons.real.launcher import start_time
 from lessons.serve import find_service
 from tests.serving import server_processes, serving, wait_until
 from tests.source import ROOT
-from tools.site import PORT as BOOK_PORT
+from tools.server import PORT as BOOK_PORT
 
 
 def test_data_survives_crashes_and_ctrl_c_leaves_no_process(tmp_path: Path) -> None:

@@ -10,6 +10,7 @@ import tempfile
 from pathlib import Path
 from typing import Any
 
+from tools import sources
 from tools.live import core
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
@@ -89,9 +90,11 @@ def copy_extensions(work: Path) -> None:
 
 
 def copy_notebooks(target: Path) -> None:
-    """Copy the notebooks to ``target/files``, replacing older versions."""
-    hidden = shutil.ignore_patterns(".*", "*.md")
-    shutil.copytree(NOTEBOOKS, target / "files", ignore=hidden, dirs_exist_ok=True)
+    """Copy the book's notebooks to ``target/files``."""
+    for path in sources.notebooks():
+        copy = target / "files" / path.relative_to(NOTEBOOKS)
+        copy.parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy2(path, copy)
 
 
 def settings(built: core.Built) -> dict[str, Any]:

@@ -30,6 +30,7 @@ from pygments import formatters  # type: ignore[import-untyped, unused-ignore]
 from lessons.classroom.sections import selected_text
 from lessons.classroom.show import highlight
 from lessons.viz.bundle import script
+from tools import sources
 from tools.notebooks.files import (
     ROOT,
     Cell,
@@ -100,7 +101,7 @@ def publish(folder: Path) -> None:
     folder.mkdir(exist_ok=True)
     (folder / "deck.css").write_text(_assets()["styles"], encoding="utf8")
     (folder / "deck.js").write_text(_assets()["scripts"], encoding="utf8")
-    for path in chapter_notebooks():
+    for path in set(chapter_notebooks()) & set(sources.notebooks()):
         page = deck(path, self_contained=False)
         (folder / f"{path.stem}.html").write_text(page, encoding="utf8")
 
