@@ -8,6 +8,7 @@ import re
 import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
+from urllib.parse import urlencode
 
 import pytest
 
@@ -199,3 +200,22 @@ def test_a_deck_obeys_only_the_messages_of_its_own_site(
     page.evaluate("message => deck.postMessage(message, '*')", message)
     opened.value.wait_for_function("window.arrived")
     assert bool(opened.value.locator("#planted").count()) == obeyed
+
+
+def test_a_link_cannot_make_a_deck_run_a_script_or_load_from_another_site(
+    page: Page,
+) -> None:
+    html = deck(chapter_notebooks()[0])
+    page.context.route(
+        "**/deck*", lambda route: route.fulfill(body=html, content_type="text/html")
+    )
+    hostile = {
+        "url": "javascript:void(localStorage.planted=1)//",
+        "parallaxBackgroundImage": "http://other.test/a.png",
+    }
+    with page.expect_popup() as presenter:
+        page.goto(f"http://book.test/deck?notes&{urlencode(hostile)}")
+    preview = presenter.value.locator("#current-slide iframe").get_attribute("src")
+    assert page.evaluate("localStorage.planted") is None
+    assert preview and preview.startswith("http://book.test/deck?")
+    assert "other.test" not in page.evaluate("JSON.stringify(Reveal.getConfig())")

@@ -7,6 +7,8 @@
   const WIDTHS = [780, 950, 1150]; // at which text may be wrapped
   const PICTURE_WIDTH = 720; // in the book
   const SIDEBARS = [230, 190, 150, 0]; // widths for a player's captions; with 0, they go below its picture
+  const ADDRESS_SETTING =
+    /^(print-pdf|showNotes|notes|receiver|progress|history|controls|transition|backgroundTransition|autoSlide|scrollActivationWidth|postMessageEvents)(=[\w-]*)?$/;
   const STEPS = '[aria-label="Steps"] > [aria-label^="Step "]';
 
   /** Give a player's picture only the width that it uses, and let the names of invariants wrap. */
@@ -56,10 +58,16 @@
     slide.querySelectorAll(".exhibit").forEach(fit);
   }
 
-  // reveal.js obeys messages from any site, and some of them insert markup. Its own setting
-  // is no defence, because ?postMessage=true in the address overrides it.
+  // reveal.js obeys messages from any site, and some of them insert markup. The presenter view needs
+  // these messages, so they cannot be turned off.
   const ignoreOtherSites = (event) => event.origin !== window.origin && event.stopImmediatePropagation();
   window.addEventListener("message", ignoreOtherSites, { capture: true });
+
+  // It also takes any setting from the address, such as a "url" for the presenter view to load, which can be a script.
+  // Keep only those that printing and the presenter view need, and only with plain words as their values.
+  const settings = location.search.slice(1).split("&");
+  const allowed = settings.filter((setting) => ADDRESS_SETTING.test(setting));
+  if (location.search && allowed.length < settings.length) history.replaceState(null, "", `?${allowed.join("&")}${location.hash}`);
 
   document.addEventListener("DOMContentLoaded", () => {
     document.querySelectorAll(".slides > section").forEach(addFragments);
