@@ -75,6 +75,9 @@ def test_search_finds_a_word_and_leads_to_its_page(page: Page, address: str) -> 
         ("two-phase commit", "transactions"),
         ("vector clock", "clocks"),
         ("bloom filter", "sketches"),
+        ("raft log compaction", "raft"),
+        ("run a cluster on several machines", "machines"),
+        ("hash ring constructor", "hash_ring"),
         ("kafka", "message_queue"),
         ("exactly once", "message_queue"),
         ("how does raft work", "raft"),
@@ -98,6 +101,20 @@ def test_a_search_result_quotes_the_subtitle_and_a_matching_sentence(
     assert "Kafka" in sentence
     result.locator("a").click()
     assert page.locator(".lesson-subtitle").inner_text() == subtitle
+
+
+def test_a_search_downloads_only_the_results_in_view(page: Page, address: str) -> None:
+    requested: list[str] = []
+    page.on("request", lambda request: requested.append(request.resource_type))
+    page.goto(f"{address}/search.html?q=raft")
+    page.get_by_text("Search finished").wait_for()
+    results = page.locator("#search-results li:not(:has(> span))")
+    results.first.locator(".context").wait_for()
+    assert results.count() > 40
+    assert requested.count("fetch") <= 8
+    results.nth(30).evaluate("result => result.scrollIntoView({behavior: 'instant'})")
+    results.nth(30).locator(".context").wait_for()
+    assert requested.count("fetch") <= 16
 
 
 def test_search_says_so_when_nothing_is_found(page: Page, address: str) -> None:
