@@ -55,6 +55,9 @@ def test_widgets_and_players_work_under_the_policy_without_external_requests(
     run(tab, SECOND, PLAYER)
     tab.locator(".jp-CodeCell").nth(SECOND - 1).locator(".jp-OutputArea .lp").wait_for()
     assert foreign == []
+    # Any other site can send a message to a window that it has opened.
+    for window in (page, tab):
+        assert "message" not in events_heard_by(window)
     assert [text for text in said if "Content Security Policy" in text] == []
 
 
@@ -104,6 +107,17 @@ def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
     files = opened.value.locator(".jp-DirListing-item")
     files.get_by_text("partitioning").dblclick(timeout=TIMEOUT)
     files.get_by_text("hash_ring.ipynb").wait_for()
+
+
+def events_heard_by(page: Page) -> list[str]:
+    """Return the types of the events for which a page's window has listeners."""
+    query = {
+        "expression": "Object.keys(getEventListeners(window))",
+        "includeCommandLineAPI": True,
+        "returnByValue": True,
+    }
+    answer = page.context.new_cdp_session(page).send("Runtime.evaluate", query)
+    return list(answer["result"]["value"])
 
 
 def is_foreign(url: str) -> bool:
