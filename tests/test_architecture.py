@@ -30,6 +30,7 @@ KIT = (
     "check",
     "net",
     "viz",
+    "notebook",
     "lab",
     "page",
     "real",
@@ -58,8 +59,9 @@ MAY_IMPORT = {
     "lab": {"node", "trace", "sim", "check", "viz", "classroom"},
     "simulated": {"node", "sim", "net"},
     "real": set(),
-    "page": {"node", "trace", "sim", "check", "viz", "lab", "classroom"},
-    "classroom": {"node", "trace", "sim", "check", "viz"},
+    "page": {"node", "trace", "sim", "check", "viz", "notebook", "lab", "classroom"},
+    "notebook": {"node", "sim", "viz"},
+    "classroom": {"node", "trace", "sim", "check", "viz", "notebook"},
     "projects": {"node", "trace", "sim", "check", "viz"},
 }
 # Imports that are allowed only inside functions, or in a module named "picture".
@@ -73,6 +75,7 @@ STUDY_MAY_IMPORT = {
     "sim",
     "check",
     "viz",
+    "notebook",
     "lab",
     "classroom",
     "net",

@@ -17,6 +17,7 @@ Writing, running and checking a protocol:
 - ``net``, ``chaos``: the same nodes as processes, and fault injection for them.
 - ``serve``: standard wire protocols in front of a cluster.
 - ``dashboard``: a web page that shows a running cluster, and injects faults.
+- ``notebook``: pictures of your own rings, CRDTs, logs and simulations.
 - ``cli``: the ``lessons`` command.
 
 The book itself:

@@ -21,6 +21,7 @@ from lessons.classroom.editing import (
     run_listing,
 )
 from lessons.classroom.names import name_conflicts
+from lessons.notebook.display import register
 from lessons.sim import EndlessRun, Simulation
 from lessons.trace import Trace
 from lessons.trace.edits import edited_modules
@@ -32,13 +33,14 @@ UNEXPECTED = "it did not get the result that it relies on"
 
 
 def load_ipython_extension(shell: Any) -> None:
-    """Register ``%%minimal``. IPython calls this for ``%load_ext``."""
+    """Register ``%%minimal`` and the pictures. IPython calls this for ``%load_ext``."""
 
     def minimal(arguments: str, text: str) -> None:
         """Run a section of a chapter's minimal module, including your edits to it."""
         run_listing(arguments, text, shell.user_ns)
 
     shell.register_magic_function(minimal, "cell")
+    register(shell)
     handle_errors(shell, in_browser=sys.platform == "emscripten")
 
 

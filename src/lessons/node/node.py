@@ -74,6 +74,10 @@ class Node:
                     "on: use another name, or keep its parameters to override it"
                 )
 
+    def __repr__(self) -> str:
+        name = getattr(self, "name", "(not started)")
+        return f"<{type(self).__name__} {name}>"
+
     @classmethod
     def _reject_reserved(cls, names: Iterable[str]) -> None:
         for name in sorted(cls._reserved.intersection(names)):

@@ -7,24 +7,19 @@ from pprint import pformat
 from types import FunctionType
 from typing import Any
 
+from lessons.notebook.display import METHODS, forms_of
+
 WIDTH = 79  # Collections wider than this many columns are wrapped.
-METHODS = {
-    "text/html": "_repr_html_",
-    "text/markdown": "_repr_markdown_",
-    "text/latex": "_repr_latex_",
-    "image/svg+xml": "_repr_svg_",
-    "image/png": "_repr_png_",
-    "image/jpeg": "_repr_jpeg_",
-}
 
 
 def bundle(value: object) -> dict[str, str]:
     """Return a value's representations by media type, always with "text/plain".
 
     This calls IPython's display methods, such as ``_repr_html_``, unless the value is a
-    class. Their exceptions propagate. Bytes are encoded as Base64.
+    class. Their exceptions propagate. Bytes are encoded as Base64. An object in the
+    table of ``lessons.notebook`` gets its picture.
     """
-    forms: dict[str, str] = {}
+    forms = forms_of(value)
     if not isinstance(value, type):
         for kind, method in METHODS.items():
             if (

@@ -85,6 +85,10 @@ class Simulation:
         self.actions: list[Action] = []
         self._faults = Faults(self._world)
 
+    def __repr__(self) -> str:
+        nodes = f"{len(self.kinds)} node{'s' * (len(self.kinds) != 1)}"
+        return f"<Simulation of {nodes} at {self.now:g} s, seed {self._world.seed!r}>"
+
     def __del__(self) -> None:
         # Otherwise the garbage collector would close the tasks in arbitrary order, and
         # errors in their cleanup would be printed in the notebook.

@@ -99,6 +99,10 @@ class RegionLog:
         saved = self.engine.get(ENDS)
         self.ends: dict[int, int] = dict(json.loads(saved) if saved else [START])
 
+    def __repr__(self) -> str:
+        epoch, index = self.last
+        return f"<{type(self).__name__} to index {index} of epoch {epoch}>"
+
     @property
     def last(self) -> Position:
         """The last position. Of two logs, the more up-to-date has the greater one."""

@@ -62,6 +62,10 @@ class Log:
         self.base_term = base_term
         self.last_index = base + len(self.entries)
 
+    def __repr__(self) -> str:
+        snapshot = f", snapshot to {self.base}" if self.base else ""
+        return f"<Log to index {self.last_index} of term {self.last_term}{snapshot}>"
+
     @property
     def last_term(self) -> int:
         """The term of the last entry."""

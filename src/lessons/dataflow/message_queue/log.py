@@ -111,6 +111,9 @@ class PartitionLog:
         self.checksum = checksum
         self.recover()
 
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.name!r}>"
+
     @property
     def disk(self) -> Disk:
         """The disk. Raises Superseded once the log has been opened again."""

@@ -41,6 +41,10 @@ class HybridClock:
         self.max_offset_ms = max_offset_ms
         self.last = last
 
+    def __repr__(self) -> str:
+        time, counter = divmod(self.last, 1 << COUNTER_BITS)
+        return f"<{type(self).__name__} at {time} ms, counter {counter}>"
+
     def tick(self, time: int) -> int:
         """Return a timestamp for a local event at physical ``time``, in ms."""
         self.last = max(first_timestamp(time), self.last + 1)

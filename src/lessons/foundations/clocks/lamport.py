@@ -27,6 +27,9 @@ class LamportClock:
         self.name = name
         self.number = number
 
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.name!r}, {self.number})"
+
     def tick(self) -> LamportTimestamp:
         """Return the timestamp of a local event, such as sending a message."""
         self.number += 1

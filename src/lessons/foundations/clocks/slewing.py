@@ -27,6 +27,10 @@ class SlewedClock:
         self.is_set = False
         self._since = self._ahead = self._goal = 0.0
 
+    def __repr__(self) -> str:
+        state = f"aiming at an offset of {self._goal:g} s" if self.is_set else "not set"
+        return f"<{type(self).__name__}, {state}>"
+
     def read(self, raw: float) -> float:
         """Return the time in seconds, which never decreases as ``raw`` increases."""
         return raw + self.ahead(raw)

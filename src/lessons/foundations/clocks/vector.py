@@ -125,6 +125,9 @@ class VectorClock:
         self.timestamp = timestamp or VectorTimestamp()
         self.retired: frozenset[str] = frozenset()
 
+    def __repr__(self) -> str:
+        return f"{type(self).__name__}({self.name!r}, {self.timestamp!r})"
+
     def tick(self) -> VectorTimestamp:
         """Return the timestamp of a local event, such as sending a message."""
         self.timestamp = self._next(self.timestamp)

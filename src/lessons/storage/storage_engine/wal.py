@@ -101,6 +101,9 @@ class WriteAheadLog:
         self._synced_offset = 0
         self._recover()
 
+    def __repr__(self) -> str:
+        return f"<{type(self).__name__} {self.name!r}>"
+
     @property
     def size(self) -> int:
         """The bytes of the saved state and of the records that are still on disk."""

@@ -32,6 +32,9 @@ class Figure(Saveable):
             that does not exist.
     """
 
+    #: Whether its words were written in advance, so that an edit may make them false.
+    has_prepared_words = True
+
     def __init__(self, content: Content, *, alt: str, caption: str = "") -> None:
         self._prepare([content], [], alt, caption)
 
@@ -43,9 +46,10 @@ class Figure(Saveable):
         self._frames = [Frame(flatten(content)) for content in contents]
         if not self._frames or not all(frame.shapes for frame in self._frames):
             raise ValueError("there is nothing to draw")
-        self.alt = prepared(alt)
+        self.alt = prepared(alt) if self.has_prepared_words else alt
         self.caption = caption
-        if edited_modules():  # Labels and steps can state a result too.
+        # Labels and steps can state a result too.
+        if self.has_prepared_words and edited_modules():
             self.caption = f"{AFTER_AN_EDIT} {caption}".strip()
         self._steps = steps
         self._data = {**encode(self._frames), "alt": self.alt, "steps": steps}

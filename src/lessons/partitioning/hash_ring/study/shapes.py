@@ -2,11 +2,10 @@
 
 from __future__ import annotations
 
-from collections.abc import Mapping, Sequence
+from collections.abc import Iterator, Mapping, Sequence
 from math import ceil, cos, pi, sin
 
 from lessons.viz.draw import At, Canvas, Chip, Content, Line, Space, Text
-from lessons.viz.ring_picture import arcs_of
 
 RADIUS = 92  # Of the middle of the band, in pixels.
 INSIDE = RADIUS - 19  # The radius of key dots and lookup arrows.
@@ -16,6 +15,26 @@ MAX_TICKS = 64
 MIN_LABELLED = 0.035  # Shorter ranges have no room for their owner's name.
 
 Tokens = Mapping[str, Sequence[float]]
+# The node, start and end, as fractions of the ring. The end may exceed 1.
+Arc = tuple[str, float, float]
+
+
+def arcs_of(tokens: Tokens) -> Iterator[Arc]:
+    """Yield the arcs of the ring, merging neighbours with the same owner."""
+    ends = sorted(
+        (place, name) for name, positions in tokens.items() for place in positions
+    )
+    borders = [place for place, _ in ends]
+    changes = [
+        at for at in range(len(ends)) if ends[at][1] != ends[(at + 1) % len(ends)][1]
+    ]
+    if not changes:
+        yield ends[0][1], 0.0, 1.0
+    for number, at in enumerate(changes):
+        before = changes[number - 1]
+        start = borders[before]
+        end = borders[at]
+        yield ends[at][1], start, end if end > start else end + 1.0
 
 
 def point(position: float, radius: float) -> tuple[float, float]:

@@ -29,11 +29,11 @@ from lessons.partitioning.hash_ring.study.lab.model import (
     Machine,
     sample_keys,
 )
+from lessons.partitioning.hash_ring.study.shapes import arcs_of
 from lessons.viz.draw import Server, Shape, Sketch, Space
 from lessons.viz.draw.geometry import Rect
 from lessons.viz.draw.sketch import arc, polar
 from lessons.viz.draw.tones import tone_class
-from lessons.viz.ring_picture import arcs_of
 
 TRACK = Track("ring", "circle")
 TOP_LAYER = 2 + len(NAMES)  # Each node has a layer, in case their icons overlap.

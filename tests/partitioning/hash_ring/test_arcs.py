@@ -1,4 +1,4 @@
-"""The still picture of a hash ring."""
+"""The arcs in the pictures of a hash ring."""
 
 from __future__ import annotations
 
@@ -6,7 +6,7 @@ from itertools import pairwise
 
 import pytest
 
-from lessons.viz.ring_picture import arcs_of, ring_picture
+from lessons.partitioning.hash_ring.study.shapes import arcs_of
 
 PLACES = {"a": (0.1, 0.6, 0.35, 0.85), "b": (0.2, 0.7, 0.45, 0.95)}
 
@@ -22,7 +22,3 @@ def test_arcs_cover_the_circle_once_and_neighbours_differ() -> None:
         ("a", 0.7, 1.2),
         ("b", 0.2, 0.7),
     ]
-
-
-def test_the_static_picture_has_a_tick_for_each_token() -> None:
-    assert ring_picture(PLACES).count('class="tick"') == 8

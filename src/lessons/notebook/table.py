@@ -1,0 +1,80 @@
+"""Which function shows which class.
+
+Both are given by name, relative to ``lessons``. The table therefore imports no chapter,
+and still applies after the reader has edited a listing, which creates its classes anew.
+"""
+
+from __future__ import annotations
+
+from collections.abc import Callable
+from pkgutil import resolve_name
+from typing import Any
+
+_RINGS = "partitioning.hash_ring.study.objects"
+_CRDTS = "replication.crdts.study.objects"
+_RAFT = "agreement.raft.study.objects"
+_KV = "agreement.replicated_kv.study.objects"
+_TREES = "foundations.merkle_trees.study.objects"
+_FILTERS = "replication.sketches.study.objects"
+
+MERGE = f"{_CRDTS}:draw_merge"
+#: For a class that needs no picture, but would otherwise show its address.
+TEXT = "notebook.values:summary"
+ANY_NODES = "notebook.nodes:draw_fields"
+
+#: A function takes the object and any options, and returns a ``Picture``. For a class
+#: of nodes, it takes ``Nodes`` instead, so that it also draws a simulation of them.
+TABLE = {
+    "minimal.hash_ring.Ring": f"{_RINGS}:draw_listing",
+    "partitioning.hash_ring.ring.HashRing": f"{_RINGS}:draw_full",
+    "minimal.crdts.GCounter": f"{_CRDTS}:draw_state",
+    "minimal.crdts.PNCounter": f"{_CRDTS}:draw_state",
+    "minimal.crdts.LWWRegister": f"{_CRDTS}:draw_state",
+    "minimal.crdts.TombstoneSet": f"{_CRDTS}:draw_state",
+    "minimal.crdts.ORSet": f"{_CRDTS}:draw_state",
+    "replication.crdts.counters.GCounter": f"{_CRDTS}:draw_state",
+    "replication.crdts.counters.PNCounter": f"{_CRDTS}:draw_state",
+    "replication.crdts.registers.LWWRegister": f"{_CRDTS}:draw_state",
+    "replication.crdts.sets.GSet": f"{_CRDTS}:draw_state",
+    "replication.crdts.sets.TwoPhaseSet": f"{_CRDTS}:draw_state",
+    "replication.crdts.sets.LWWElementSet": f"{_CRDTS}:draw_state",
+    "replication.crdts.orset.TaggedSet": f"{_CRDTS}:draw_state",
+    "replication.crdts.dot_store.CausalCRDT": f"{_CRDTS}:draw_state",
+    "minimal.raft.RaftServer": f"{_RAFT}:draw_servers",
+    "agreement.raft.server.Server": f"{_RAFT}:draw_servers",
+    "agreement.raft.log.Log": f"{_RAFT}:draw_log",
+    "minimal.replicated_kv.KVServer": f"{_KV}:draw_listing",
+    "agreement.replicated_kv.server.KVServer": f"{_KV}:draw_full",
+    "minimal.merkle_trees.BucketTree": f"{_TREES}:draw_bucket_tree",
+    "foundations.merkle_trees.key_tree.KeyTree": f"{_TREES}:draw_key_tree",
+    "foundations.merkle_trees.tree.MerkleTree": f"{_TREES}:draw_merkle_tree",
+    "minimal.sketches.BloomFilter": f"{_FILTERS}:draw_listing",
+    "replication.sketches.bloom.BloomFilter": f"{_FILTERS}:draw_full",
+    "minimal.storage_engine.LsmTree": "storage.storage_engine.study.objects:draw_tree",
+    "sim.simulation.Simulation": "notebook.drawing:draw_simulation",
+    "simulated.SimulatedCluster": "notebook.drawing:draw_cluster",
+    "node.node.Node": ANY_NODES,
+    "minimal.clocks.LamportClock": TEXT,
+    "minimal.clocks.VectorClock": TEXT,
+    "minimal.clocks.HybridClock": TEXT,
+    "minimal.storage_engine.WriteAheadLog": TEXT,
+    "minimal.storage_engine.SSTable": TEXT,
+}
+_BY_FULL_NAME = {f"lessons.{name}": function for name, function in TABLE.items()}
+
+
+def dotted_name(kind: type) -> str:
+    """Return the name of a class, preceded by that of its module."""
+    return f"{kind.__module__}.{kind.__qualname__}"
+
+
+def entry_for(kind: type) -> str | None:
+    """Return the entry of a class or of its nearest base, or None if there is none."""
+    entries = (_BY_FULL_NAME.get(dotted_name(base)) for base in kind.__mro__)
+    return next(filter(None, entries), None)
+
+
+def resolve(entry: str) -> Callable[..., Any]:
+    """Import the current version of an entry's function."""
+    function: Callable[..., Any] = resolve_name(f"lessons.{entry}")
+    return function

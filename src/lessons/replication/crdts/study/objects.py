@@ -1,0 +1,266 @@
+"""Pictures of the reader's own CRDT states, and of their merge."""
+
+from __future__ import annotations
+
+from collections.abc import Callable, Hashable, Sequence
+from copy import deepcopy
+from inspect import ismethod
+from typing import Any, NamedTuple
+
+from lessons.node import Node
+from lessons.node.message import is_message
+from lessons.node.plain_data import is_frozen
+from lessons.notebook.picture import Picture, fitted, sentence
+from lessons.notebook.table import dotted_name
+from lessons.notebook.values import brief, counted, fields_of, some
+from lessons.replication.crdts.study.parts import Part, contents, ordered, parts_of
+from lessons.viz.draw import (
+    Arrow,
+    Box,
+    Chip,
+    Column,
+    Content,
+    Grid,
+    Responsive,
+    Row,
+    Text,
+    Tone,
+)
+from lessons.viz.draw.metrics import text_width
+from lessons.viz.draw.render import NARROW
+
+MAX_FIELDS = 5
+LABEL_WIDTH = 116
+NO_VALUE = object()
+
+
+class Mark(NamedTuple):
+    """How a part is drawn. Those of the lowest rank are the last to be left out."""
+
+    rank: int
+    tone: Tone = None
+    struck: bool = False
+
+
+DROPPED = Mark(0, "muted", struck=True)
+NEW = Mark(0, "new")
+FROM_FIRST = Mark(1, 1)
+FROM_SECOND = Mark(1, 2)
+SHARED = Mark(2)
+
+
+class State:
+    """The parts and the value of a state, which must be a copy of the reader's."""
+
+    def __init__(self, state: Any) -> None:
+        self.parts = parts_of(state)
+        self.keys = {field: set(parts) for field, parts in self.parts.items()}
+        value = getattr(state, "value", NO_VALUE)
+        self.value = value() if ismethod(value) else value
+        self.value_text = "" if value is NO_VALUE else f"value {brief(self.value)}"
+        self.marked: dict[str, list[tuple[Part, Mark]]] = {}
+
+    def has(self, field: str, key: Hashable) -> bool:
+        """Return whether a field has a part with these contents."""
+        return key in self.keys.get(field, ())
+
+    def mark(self, choose: Callable[[str, Hashable], Mark]) -> None:
+        """Put the parts in order, and decide how to draw each."""
+        for field, parts in self.parts.items():
+            self.marked[field] = [(parts[k], choose(field, k)) for k in ordered(parts)]
+
+    def box(self, title: str, key: str, width: float, lines: int) -> Box:
+        """Draw the value, above about ``lines`` lines of parts."""
+        fields = list(self.marked)
+        labels = {field: fitted(field, LABEL_WIDTH) for field in fields[:MAX_FIELDS]}
+        room = width - 36 - max(map(text_width, labels.values()), default=0)
+        each = max(1, lines // max(1, sum(map(bool, self.marked.values()))))
+        rows = [
+            [Text(label, tone="muted"), _chips(self.marked[field], room, each)]
+            for field, label in labels.items()
+        ]
+        content: list[Content] = [fitted(self.value_text, width - 24)]
+        content.append(Grid(rows, gap=10, row_gap=6, align="start"))
+        if hidden := len(fields) - len(labels):
+            content.append(Text(f"and {counted(hidden, 'more field')}", tone="muted"))
+        return Box(fitted(title, width - 50), Column(content, gap=8), key=key)
+
+    def spoken(self, title: str) -> str:
+        """Describe the value and the first parts of each field."""
+        said = [self.value_text]
+        for field, marked in list(self.marked.items())[:MAX_FIELDS]:
+            texts = (str(part) for part, _ in marked)
+            said.append(f"{field} {some(texts, len(marked), 4) or 'empty'}")
+        return f"{title}: {'; '.join(filter(None, dict.fromkeys(said)))}."
+
+
+def _chips(marked: list[tuple[Part, Mark]], width: float, lines: int) -> Content:
+    """Draw as many parts as fit, starting with those that the merge affects."""
+    rows: list[list[Chip]] = [[]]
+    used = 0.0
+    for part, mark in sorted(marked, key=lambda pair: pair[1].rank):
+        texts = [fitted(line, width - 20) for line in part.lines()]
+        needed = max(26, max(map(text_width, texts)) + 16) + 4
+        if rows[-1] and used + needed > width:
+            if len(rows) == lines:
+                break
+            rows.append([])
+            used = 0
+        used += needed
+        text = "\n".join(texts)
+        rows[-1].append(
+            Chip(text, tone=mark.tone, struck=mark.struck, dashed=mark.struck)
+        )
+    content: list[Content] = [Row(row, gap=4, overflow="keep") for row in rows if row]
+    if hidden := len(marked) - sum(map(len, rows)):
+        content.append(Text(f"and {hidden:,} more", tone="muted"))
+    return Column(content or Text("empty", tone="muted"), gap=4, align="start")
+
+
+def _copy(state: Any) -> Any:
+    # Copying a large immutable field would take longer than all the rest.
+    shared = {id(item): item for item in fields_of(state).values() if is_frozen(item)}
+    try:
+        return deepcopy(state, shared)
+    except TypeError as error:
+        problem = f"a state must be copied to be drawn, but deepcopy says: {error}"
+        raise TypeError(problem) from None
+
+
+def draw_state(crdt: Any) -> Picture:
+    """Draw a CRDT's value, and the state behind it."""
+    state = State(_copy(crdt))  # Reading the value may build an index.
+    state.mark(lambda field, key: SHARED)
+    title = type(crdt).__name__
+    wide, narrow = (state.box(title, "state", width, 8) for width in (640, NARROW))
+    return Picture("", Responsive(wide, narrow), alt=state.spoken(title))
+
+
+def draw_merge(first: Any, second: Any, names: Sequence[str]) -> Picture:
+    """Draw two states and their merge. See ``lessons.notebook.draw_merge``."""
+    _check(first, second, names)
+    left, right = State(_copy(first)), State(_copy(second))
+    merged, remarks = _merge(first, second, left, right)
+    reverse, more = _merge(second, first, right, left)
+
+    def fate(field: str, key: Hashable) -> Mark:
+        if not merged.has(field, key):
+            return DROPPED
+        if left.has(field, key):
+            return SHARED if right.has(field, key) else FROM_FIRST
+        return FROM_SECOND if right.has(field, key) else NEW
+
+    titles = [*map(brief, names), "merged"]
+    states = [left, right, merged]
+    for state in states:
+        state.mark(fate)
+    changes = [
+        _changes(f"Kept from {titles[0]}", FROM_FIRST, merged),
+        _changes(f"Kept from {titles[1]}", FROM_SECOND, merged),
+        _changes("Made by the merge", NEW, merged),
+        _changes("Dropped or replaced", DROPPED, left, right),
+    ]
+    lines = [line for line in changes if line] + [_verdict(merged, reverse)]
+    lines += [sentence(text, "failed") for text in dict.fromkeys(remarks + more)]
+    said = [state.spoken(title) for state, title in zip(states, titles, strict=True)]
+    alt = " ".join([*said, *(str(line.text) for line in lines)])
+    return Picture("", [_layout(states, titles), Column(lines, gap=4)], alt=alt)
+
+
+def _layout(states: list[State], titles: list[str]) -> Content:
+    def box(number: int, width: float, lines: int) -> Box:
+        return states[number].box(titles[number], f"state {number}", width, lines)
+
+    inputs = Row([box(0, 344, 4), box(1, 344, 4)], gap=28, align="stretch")
+    arrows = [Arrow(f"state {number}", "state 2", tone="muted") for number in (0, 1)]
+    first, second, merged = (box(number, NARROW, 3) for number in range(3))
+    stacked = [first, "merged with", second, "gives", merged]
+    wide = Column([inputs, box(2, 640, 4), arrows], gap=36)
+    return Responsive(wide, Column(stacked, gap=4, align="stretch"))
+
+
+def _check(first: Any, second: Any, names: Sequence[str]) -> None:
+    if isinstance(names, str) or len(names) != 2:
+        raise ValueError(f'names is {names!r}: write a pair, such as ("Alice", "Bob")')
+    families = []
+    for state in (first, second):
+        if isinstance(state, Node):
+            raise TypeError(f"{state!r} is a node: pass the state that it holds")
+        bases = [base for base in type(state).__mro__ if hasattr(base, "merge")]
+        if not bases:
+            raise TypeError(
+                f"cannot merge {brief(state)}: pass two states with a merge method, "
+                "such as ORSet()"
+            )
+        families.append(set(map(dotted_name, bases)))
+    if not set.intersection(*families):
+        kinds = " with ".join(dotted_name(type(state)) for state in (first, second))
+        raise TypeError(f"cannot merge {kinds}: pass two states of one class")
+
+
+def _merge(
+    own: Any, other: Any, before: State, given: State
+) -> tuple[State, list[str]]:
+    """Merge copies of two states. Return the result, and any remarks on the method."""
+    own, other = _copy(own), _copy(other)
+    returned = own.merge(other)
+    is_state = hasattr(returned, "merge")
+    result = State(returned if is_state else own)
+    is_unchanged = not is_state and result.keys == before.keys
+    if is_unchanged and not isinstance(returned, int | None):
+        raise TypeError(
+            f"merge returned {brief(returned)}: it must either return a "
+            f"{type(own).__name__} or change its own"
+        )
+    if is_unchanged and is_message(own):
+        raise TypeError(f"merge returned {returned}: it must return the new state")
+    after = {field: set(parts) for field, parts in parts_of(other).items()}
+    is_harmed = returned is not other and after != given.keys
+    return result, ["The merge also changes the state that it is given."] * is_harmed
+
+
+def _changes(label: str, wanted: Mark, *states: State) -> Text | None:
+    """List the parts that have a mark, field by field."""
+    fields: dict[str, list[Part]] = {}
+    for number, state in enumerate(states):
+        for field, marked in state.marked.items():
+            earlier = {
+                id(part)
+                for key, part in state.parts[field].items()
+                if number and states[0].has(field, key)
+            }
+            found = [p for p, mark in marked if mark is wanted and id(p) not in earlier]
+            if found:
+                fields.setdefault(field, []).extend(found)
+    said = [
+        f"{some((fitted(str(part), 150) for part in parts), len(parts), 2)} in {field}"
+        for field, parts in list(fields.items())[:3]
+    ]
+    said += [f"parts of {counted(len(fields) - 3, 'more field')}"] * (len(fields) > 3)
+    return sentence(f"{label}: {'; '.join(said)}.", wanted.tone) if said else None
+
+
+def _verdict(merged: State, reverse: State) -> Text:
+    """Say whether merging in the other order gives the same state, or what differs."""
+    fields = [
+        field
+        for field in merged.keys | reverse.keys
+        if merged.keys.get(field) != reverse.keys.get(field)
+    ]
+    if not fields:
+        return sentence("✓ The other order gives the same state.", "ok", bold=True)
+
+    def only(state: State, other: State, field: str) -> str:
+        parts = state.parts.get(field, {})
+        keys = [key for key in ordered(parts) if not other.has(field, key)]
+        return some((str(parts[key]) for key in keys), len(keys), 2) or "nothing"
+
+    details = (
+        f"{field} has {only(reverse, merged, field)} "
+        f"instead of {only(merged, reverse, field)}"
+        for field in fields
+    )
+    text = f"The other order gives a different state: {some(details, len(fields), 3)}."
+    if merged.value_text and contents(merged.value) == contents(reverse.value):
+        return sentence(f"{text} The value is the same.", "pending", bold=True)
+    return sentence(f"✕ {text}", "failed", bold=True)

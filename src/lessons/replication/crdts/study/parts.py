@@ -1,0 +1,121 @@
+"""Take the state of any CRDT apart, so that it can be drawn and compared."""
+
+from __future__ import annotations
+
+from collections.abc import Hashable, Mapping, Set
+from dataclasses import is_dataclass
+from enum import Enum
+from inspect import ismethod
+from random import Random
+from typing import Any, NamedTuple
+
+from lessons.notebook.table import dotted_name
+from lessons.notebook.values import LISTS, brief, fields_of, in_order
+from lessons.replication.crdts.dot_store import CausalCRDT
+from lessons.replication.crdts.orset import TaggedSet
+
+SCALARS = frozenset({str, int, bool, bytes, type(None)})
+NO_KEY = object()
+
+
+class Part(NamedTuple):
+    """An element of a set, an item of a mapping or a list, or a whole simple field."""
+
+    item: Any
+    key: Any = NO_KEY
+    is_dotted: bool = False  # Whether the key is a dot.
+
+    def lines(self) -> list[str]:
+        """Return the text of the part, and below it any dot."""
+        item = self.item
+        if self.is_dotted:
+            return [brief(item), brief(self.key)]
+        if self.key is not NO_KEY:
+            return [f"{brief(self.key)}: {brief(item)}"]
+        if dotted_name(type(item)) == "lessons.minimal.crdts.Entry":
+            element, *dot = fields_of(item).values()
+            return [brief(element), brief(tuple(dot))]
+        return [brief(item)]
+
+    def __str__(self) -> str:
+        return " ".join(self.lines())
+
+
+#: The parts of each field. Their keys are equal exactly if their contents are.
+Parts = dict[str, dict[Hashable, Part]]
+
+
+def parts_of(state: Any, depth: int = 2) -> Parts:
+    """Return a state's parts. A field that is an object contributes its own fields."""
+    found = fields_of(state)
+    if isinstance(state, Mapping | Set | list):
+        found["items"] = state
+    parts: Parts = {}
+    for name, value in found.items():
+        if depth and _is_record(value):
+            inner = parts_of(value, depth - 1)
+            parts |= {f"{name}.{field}": each for field, each in inner.items()}
+        elif isinstance(value, Mapping):
+            is_dotted = (isinstance(state, CausalCRDT) and value is state.entries) or (
+                isinstance(state, TaggedSet) and value is state.tags
+            )
+            parts[name] = {
+                (_member(key), contents(item)): Part(item, key, is_dotted)
+                for key, item in value.items()
+            }
+        elif isinstance(value, Set):
+            parts[name] = {_member(item): Part(item) for item in value}
+        elif isinstance(value, list):
+            numbered = enumerate(value)
+            parts[name] = {(n, contents(item)): Part(item, n) for n, item in numbered}
+        else:
+            parts[name] = {contents(value): Part(value)}
+    return parts
+
+
+def _is_record(value: Any) -> bool:
+    if value is None or callable(value):
+        return False
+    if isinstance(value, (Enum, Random, Mapping, Set, *LISTS)):
+        return False
+    has_equality = type(value).__eq__ is not object.__eq__
+    return is_dataclass(value) or not has_equality or hasattr(value, "merge")
+
+
+def _member(item: Any) -> Hashable:
+    """Return the contents of a key or an element, which usually compares by value."""
+    return contents(item) if type(item).__eq__ is object.__eq__ else item
+
+
+def contents(value: Any, within: tuple[int, ...] = ()) -> Hashable:
+    """Return something that is equal for equal fields, even without an ``__eq__``."""
+    if type(value) in SCALARS:
+        return value  # type: ignore[no-any-return]
+    if id(value) in within:  # It refers back to an object that contains it.
+        return within.index(id(value))
+    within = (*within, id(value))
+    if _is_record(value):
+        value = fields_of(value)
+    if isinstance(value, Mapping):
+        return frozenset((_member(k), contents(v, within)) for k, v in value.items())
+    if isinstance(value, Set):
+        return frozenset(map(_member, value))
+    if isinstance(value, (*LISTS, bytearray)):
+        return tuple([contents(item, within) for item in value])
+    if isinstance(value, Random):
+        return value.getstate()
+    if hasattr(value, "tolist"):  # An array, from NumPy or the standard library.
+        return contents(value.tolist(), within)
+    if not isinstance(value, Hashable):
+        return contents(fields_of(value), within)
+    return value.__name__ if ismethod(value) else value
+
+
+def ordered(parts: Mapping[Hashable, Part]) -> list[Hashable]:
+    """Return the keys of a field's parts, in an order that no hash affects."""
+    labels = {
+        key: part.item if part.key is NO_KEY else part.key
+        for key, part in parts.items()
+    }
+    ranks = {id(label): rank for rank, label in enumerate(in_order(labels.values()))}
+    return sorted(parts, key=lambda key: ranks[id(labels[key])])
