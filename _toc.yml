@@ -144,6 +144,8 @@ parts:
       - file: book/labs
       - file: notebooks/tutorial
         title: Write your own protocol
+      - file: notebooks/own_notebook
+        title: Use it in your own notebook
       - file: book/projects
         title: Projects
         sections:
@@ -202,6 +204,8 @@ parts:
             title: lessons.net
           - file: book/api/serve
             title: lessons.serve
+          - file: book/api/notebook
+            title: Pictures of objects
           - file: book/api/viz
             title: lessons.viz
           - file: book/api/drawing

@@ -107,7 +107,7 @@ def test_make_lab_lists_every_notebook_in_the_order_of_the_book() -> None:
     pages = re.findall(r"file: notebooks/(\w+/\w+)", (ROOT / "_toc.yml").read_text())
     route = ["foundations/simulation", "partitioning/hash_ring"]
     route += ["replication/crdts", "agreement/raft"]
-    assert links == ["tutorial", *route, *pages]
+    assert links == ["tutorial", "own_notebook", *route, *pages]
 
 
 def test_links_to_projects_lead_to_their_text() -> None:

@@ -18,6 +18,7 @@ of the lab, and choose *Create New View for Cell Output*. Then drag the new tab 
 right edge of the window.
 
 To write a protocol of your own, follow the [tutorial](tutorial.ipynb).
+You can also [use the code in your own notebook](own_notebook.ipynb).
 """
 
 

@@ -96,7 +96,7 @@ def test_every_listed_page_exists_and_every_notebook_is_listed() -> None:
 
 def test_every_notebook_in_the_contents_is_a_chapter_of_the_curriculum() -> None:
     pages = {chapter.page for part in read_curriculum() for chapter in part.contents}
-    pages.add("notebooks/tutorial")
+    pages |= {"notebooks/tutorial", "notebooks/own_notebook"}
     assert {name for name in contents() if name.startswith("notebooks/")} <= pages
 
 

@@ -11,14 +11,14 @@ from nbclient.exceptions import CellExecutionError
 
 from lessons.real import client, if_installed
 from tools.notebooks.execute import keep_uncompared, run
-from tools.notebooks.files import ROOT, TUTORIAL, all_notebooks, read, source_of, write
+from tools.notebooks.files import GUIDES, ROOT, all_notebooks, read, source_of, write
 from tools.notebooks.normal import WIDGET_VIEW, normalise
 from tools.notebooks.rules import problems_in, problems_of
 from tools.notebooks.shape import SECTIONS
 
 
 @pytest.mark.parametrize(
-    "path", [*all_notebooks(), TUTORIAL], ids=lambda path: str(path.relative_to(ROOT))
+    "path", [*all_notebooks(), *GUIDES], ids=lambda path: str(path.relative_to(ROOT))
 )
 def test_notebook_passes_the_lint_rules(path: Path) -> None:
     assert problems_in(path) == []
@@ -251,7 +251,7 @@ def test_a_cell_must_not_contain_the_answer_to_its_question() -> None:
 
 
 def test_every_notebook_links_to_the_installation_instructions() -> None:
-    for path in [*all_notebooks(), TUTORIAL]:
+    for path in [*all_notebooks(), *GUIDES]:
         assert "book/install.md" in source_of(read(path)["cells"][0]), path.stem
 
 

@@ -2,8 +2,10 @@
 
 from __future__ import annotations
 
+import re
 from collections.abc import Callable
 from typing import Any
+from xml.etree import ElementTree
 
 from lessons.agreement.raft import Raft, RaftConfig
 from lessons.agreement.raft.log import Entry, EntryType, Log
@@ -18,6 +20,9 @@ from lessons.replication import crdts as full
 from lessons.replication.sketches import BloomFilter
 from lessons.sim import Simulation
 from lessons.simulated import simulate
+from lessons.viz.draw import Figure
+from lessons.viz.draw.render import NARROW, WIDE, lay_out
+from lessons.viz.draw.sheet import Primitive
 
 SERVERS = ("n1", "n2", "n3")
 
@@ -127,3 +132,28 @@ SIZED: dict[str, Callable[[int], Any]] = {
     "simulation": replicas,
     "node": lambda n: replicas(n or 1).node("n1"),
 }
+
+
+def marks(figure: Figure, narrow: bool = False) -> list[Primitive]:
+    """Return the rectangles, paths and texts of a figure."""
+    (layout,) = lay_out(figure._frames, narrow)
+    return list(layout.primitives.values())
+
+
+def labels(figure: Figure, narrow: bool = False) -> list[str]:
+    return [mark[5] for mark in marks(figure, narrow) if mark[0] == "t"]
+
+
+def struck(figure: Figure) -> list[str]:
+    """Return the texts that are struck out, except for the sample in a legend."""
+    return [m[5] for m in marks(figure) if "struck" in m[2] and m[5] != "x"]
+
+
+def assert_fits(figure: Figure) -> None:
+    """Check that a figure is valid SVG, and fills about one screen at most."""
+    for narrow, width, height in [(False, WIDE, 768), (True, NARROW, 1000)]:
+        (layout,) = lay_out(figure._frames, narrow)
+        assert layout.extent.width <= width + 12 and layout.extent.height <= height
+    ElementTree.fromstring(figure.svg())
+    assert len(figure.alt) < 3000
+    assert not re.search(r" at 0x", figure.alt + figure.svg())

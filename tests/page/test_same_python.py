@@ -90,12 +90,20 @@ len(found) > 0
 
 
 @pytest.mark.long
-def test_the_tutorial_runs_in_a_page_until_it_needs_processes(inside: Inside) -> None:
-    code = """
+@pytest.mark.parametrize(
+    ("name", "until"),
+    [
+        ("tutorial", "## Step 9: Run it as processes"),
+        ("own_notebook", "## A plot with matplotlib"),
+    ],
+)
+def test_a_guide_runs_in_a_page_until_it_needs_more(
+    inside: Inside, name: str, until: str
+) -> None:
+    code = f"""
 from pathlib import Path
 from tests.page.chapters import differences
-until = "## Step 9: Run it as processes"
-found = await differences(Path("notebooks/tutorial.ipynb"), until)
+found = await differences(Path("notebooks/{name}.ipynb"), {until!r})
 print(*found)
 len(found) > 0
 """

@@ -12,9 +12,9 @@ from zlib import crc32
 
 from tools.notebooks.execute import run_all, run_and_report
 from tools.notebooks.files import (
+    GUIDES,
     NOTEBOOKS,
     ROOT,
-    TUTORIAL,
     all_notebooks,
     read,
     source_of,
@@ -45,7 +45,7 @@ def main() -> int:
         if not import_text(options.notebook, options.file.read_text(encoding="utf8")):
             return 1
         return _ruff("check", options.notebook) | _check([options.notebook], failed=0)
-    paths = options.notebooks or [*all_notebooks(), TUTORIAL]
+    paths = options.notebooks or [*all_notebooks(), *GUIDES]
     if options.command == "check":
         return _check(paths, failed=0)
     if (page := bibliography_page()) != BIBLIOGRAPHY.read_text(encoding="utf8"):

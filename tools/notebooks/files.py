@@ -8,6 +8,9 @@ from typing import Any
 ROOT = Path(__file__).resolve().parents[2]
 NOTEBOOKS = ROOT / "notebooks"
 TUTORIAL = NOTEBOOKS / "tutorial.ipynb"
+OWN_NOTEBOOK = NOTEBOOKS / "own_notebook.ipynb"
+#: The notebooks that are neither chapters nor case studies.
+GUIDES = (TUTORIAL, OWN_NOTEBOOK)
 #: How a cell prints ``lessons.real.Missing``.
 MISSING = re.compile(r".*(?:\bis missing: |run this notebook on ).*")
 

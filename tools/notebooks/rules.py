@@ -6,7 +6,7 @@ from pathlib import Path
 
 from lessons.chapters import CASES, listing_path
 from tools.notebooks.files import (
-    TUTORIAL,
+    GUIDES,
     Cell,
     Notebook,
     is_compared,
@@ -53,7 +53,7 @@ FORBIDDEN_IN_OUTPUT = {
 def problems_in(path: Path) -> list[str]:
     """Return a description of each rule that a stored notebook breaks."""
     notebook = read(path)
-    if path == TUTORIAL:  # It does not have the outline of a chapter.
+    if path in GUIDES:  # It does not have the outline of a chapter.
         return [*_check_file(notebook), *_check_cells(notebook)]
     minimal = minimal_of(path)
     if minimal is None:

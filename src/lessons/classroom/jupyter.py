@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 from collections.abc import Callable
+from functools import wraps
 from typing import Any
 
 from lessons.notebook import draw
@@ -27,14 +28,24 @@ class JupyterOnly:
     def __init__(self, function: Callable[..., object], **controls: Any) -> None:
         self.function = function
         self.controls = controls
-        first = function()
-        self._first = first if isinstance(first, Figure) else draw(first)
+        self._first = self._draw()
+
+    def _draw(self, **settings: Any) -> Figure:
+        result = self.function(**settings)
+        return result if isinstance(result, Figure) else draw(result)
 
     def live(self) -> Any:
         """Return the sliders and their picture as a widget. This needs ipywidgets."""
-        from ipywidgets import interactive
+        from ipywidgets import HTML, VBox, interactive
 
-        return interactive(self.function, {"auto_display": True}, **self.controls)
+        # If the callback displayed the picture, nbval would count it as another output.
+        picture = HTML(self._first.html())
+
+        @wraps(self.function)
+        def redraw(**settings: Any) -> None:
+            picture.value = self._draw(**settings).html()
+
+        return VBox([interactive(redraw, **self.controls), picture])
 
     def _repr_mimebundle_(self, **_: Any) -> dict[str, Any]:
         forms = {

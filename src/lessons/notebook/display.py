@@ -7,7 +7,7 @@ from typing import Any
 
 from lessons.notebook.drawing import draw
 from lessons.notebook.table import TABLE, TEXT, entry_for
-from lessons.notebook.values import summary
+from lessons.notebook.values import defines, summary
 
 #: IPython's display methods, by the media type that each returns.
 METHODS = {
@@ -31,8 +31,7 @@ def forms_of(value: object) -> dict[str, str]:
     if entry is None or any(hasattr(kind, method) for method in methods):
         return {}
     if entry == TEXT:
-        has_text = kind.__repr__ is not object.__repr__
-        return {} if has_text else {"text/plain": summary(value)}
+        return {} if defines(value, "__repr__") else {"text/plain": summary(value)}
     try:
         figure = draw(value)
     except Exception as error:  # An edit or a subclass can leave it in any state.

@@ -4,7 +4,9 @@ from __future__ import annotations
 
 from collections import defaultdict
 from collections.abc import Sequence
-from dataclasses import dataclass
+from copy import copy
+from dataclasses import dataclass, replace
+from functools import partial
 from inspect import signature
 from typing import Any
 
@@ -12,6 +14,7 @@ from lessons.node import Future, Node, Task
 from lessons.node.node import RepeatingTimer
 from lessons.node.runtime import TimerHandle
 from lessons.notebook.picture import Picture, fitted, sentence
+from lessons.notebook.table import CRDT, entry_for
 from lessons.notebook.values import brief, counted, public_fields, some
 from lessons.sim import Simulation
 from lessons.sim.machine import Machine
@@ -26,6 +29,8 @@ MAX_FIELDS = 6
 GAP = 14
 STATUS_TONES = {"up": "ok", "down": "failed", "paused": "pending"}
 NOT_STATE = (Future, Task, TimerHandle, RepeatingTimer)
+
+_cell = partial(Text, align="start")
 
 
 @dataclass(frozen=True)
@@ -66,7 +71,8 @@ class Nodes:
             notes.append(f"Other nodes: {some(map(brief, others), len(others))}.")
         if any(member.status == "not started" for member in members):
             notes.append("Nodes start when the simulation runs.")
-        title = f"At {sim.now:g} s, with {up:,} of {counted(len(members), 'node')} up"
+        total = counted(len(members), "node")
+        title = f"At {round(sim.now, 3):g} s, with {up:,} of {total} up"
         return cls(title, members, notes)
 
     @classmethod
@@ -87,7 +93,8 @@ class Nodes:
                 f"sim.node({node.name!r}) returns a new object."
             )
             return cls(title, [Member(name, kind, "down", node)], [note])
-        return cls(f"{title} at {host.machine.time():g} s", [_member(host.machine)], [])
+        time = round(host.machine.time(), 3)
+        return cls(f"{title} at {time:g} s", [_member(host.machine)], [])
 
 
 def _partitions(sim: Simulation) -> list[str]:
@@ -135,7 +142,8 @@ def draw_fields(nodes: Nodes, fields: Sequence[str] | None = None) -> Picture:
         kinds[member.kind].append(member)
     groups = list(kinds.values())[:MAX_KINDS]
     while sum(map(len, groups)) > MAX_ROWS:
-        max(groups, key=len).pop()
+        largest = max(groups, key=len)
+        largest.remove(max(reversed(largest), key=lambda member: member.status == "up"))
     tables = [_rows(group, fields) for group in groups]
     wide, narrow = (
         Column([_table(rows, width) for rows in tables], gap=18, align="start")
@@ -165,8 +173,14 @@ def _rows(members: list[Member], fields: Sequence[str] | None) -> list[list[str]
     rows = [[members[0].kind, "status", *names]]
     for member in members:
         values = [getattr(member.node, name, "–") for name in names[:MAX_ROWS]]
-        rows.append([member.name, member.status, *map(brief, values)])
+        rows.append([member.name, member.status, *map(_text, values)])
     return rows
+
+
+def _text(field: Any) -> str:
+    """Write a field. Of a CRDT, there is only room for the value."""
+    is_crdt = entry_for(type(field)) == CRDT
+    return brief(copy(field).value if is_crdt else field)  # Reading may add an index.
 
 
 def _spoken(header: list[str], row: list[str]) -> str:
@@ -187,16 +201,17 @@ def _table(rows: list[list[str]], width: float) -> Content:
             break
         columns.append(column)
     header, *body = zip(*columns, strict=True)
-    cells: list[list[Content]] = [[Text(text, bold=True) for text in header]]
+    cells = [[_cell(text, bold=True) for text in header]]
     for name, status, *values in body:
-        cells.append([name, Text(status, tone=STATUS_TONES.get(status)), *values])
+        state = _cell(status, tone=STATUS_TONES.get(status))
+        cells.append([_cell(name), state, *map(_cell, values)])
     grid = Grid(cells, gap=GAP, row_gap=5, align="start")
     return Column([grid, _more_fields(rows[0][len(columns) :])], gap=5, align="start")
 
 
 def _more_fields(names: list[str]) -> Content:
     text = f"More fields: {some(names, len(names), 3)}"
-    return sentence(text, "muted") if names else None
+    return replace(sentence(text, "muted"), align="start") if names else None
 
 
 def _draw_one(nodes: Nodes, fields: Sequence[str] | None) -> Picture:
@@ -204,7 +219,10 @@ def _draw_one(nodes: Nodes, fields: Sequence[str] | None) -> Picture:
     pairs = [(row[0], row[1]), *zip(header[2:], row[2:], strict=False)]
 
     def table(left: float, right: float) -> Grid:
-        cells = [(Text(fitted(a, left), bold=True), fitted(b, right)) for a, b in pairs]
+        cells = [
+            (_cell(fitted(a, left), bold=True), _cell(fitted(b, right)))
+            for a, b in pairs
+        ]
         return Grid(cells, gap=GAP, row_gap=5, align="start")
 
     tables = Responsive(table(200, 480), table(115, 200))

@@ -17,6 +17,7 @@ _KV = "agreement.replicated_kv.study.objects"
 _TREES = "foundations.merkle_trees.study.objects"
 _FILTERS = "replication.sketches.study.objects"
 
+CRDT = f"{_CRDTS}:draw_state"
 MERGE = f"{_CRDTS}:draw_merge"
 #: For a class that needs no picture, but would otherwise show its address.
 TEXT = "notebook.values:summary"
@@ -27,19 +28,19 @@ ANY_NODES = "notebook.nodes:draw_fields"
 TABLE = {
     "minimal.hash_ring.Ring": f"{_RINGS}:draw_listing",
     "partitioning.hash_ring.ring.HashRing": f"{_RINGS}:draw_full",
-    "minimal.crdts.GCounter": f"{_CRDTS}:draw_state",
-    "minimal.crdts.PNCounter": f"{_CRDTS}:draw_state",
-    "minimal.crdts.LWWRegister": f"{_CRDTS}:draw_state",
-    "minimal.crdts.TombstoneSet": f"{_CRDTS}:draw_state",
-    "minimal.crdts.ORSet": f"{_CRDTS}:draw_state",
-    "replication.crdts.counters.GCounter": f"{_CRDTS}:draw_state",
-    "replication.crdts.counters.PNCounter": f"{_CRDTS}:draw_state",
-    "replication.crdts.registers.LWWRegister": f"{_CRDTS}:draw_state",
-    "replication.crdts.sets.GSet": f"{_CRDTS}:draw_state",
-    "replication.crdts.sets.TwoPhaseSet": f"{_CRDTS}:draw_state",
-    "replication.crdts.sets.LWWElementSet": f"{_CRDTS}:draw_state",
-    "replication.crdts.orset.TaggedSet": f"{_CRDTS}:draw_state",
-    "replication.crdts.dot_store.CausalCRDT": f"{_CRDTS}:draw_state",
+    "minimal.crdts.GCounter": CRDT,
+    "minimal.crdts.PNCounter": CRDT,
+    "minimal.crdts.LWWRegister": CRDT,
+    "minimal.crdts.TombstoneSet": CRDT,
+    "minimal.crdts.ORSet": CRDT,
+    "replication.crdts.counters.GCounter": CRDT,
+    "replication.crdts.counters.PNCounter": CRDT,
+    "replication.crdts.registers.LWWRegister": CRDT,
+    "replication.crdts.sets.GSet": CRDT,
+    "replication.crdts.sets.TwoPhaseSet": CRDT,
+    "replication.crdts.sets.LWWElementSet": CRDT,
+    "replication.crdts.orset.TaggedSet": CRDT,
+    "replication.crdts.dot_store.CausalCRDT": CRDT,
     "minimal.raft.RaftServer": f"{_RAFT}:draw_servers",
     "agreement.raft.server.Server": f"{_RAFT}:draw_servers",
     "agreement.raft.log.Log": f"{_RAFT}:draw_log",

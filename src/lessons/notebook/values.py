@@ -12,6 +12,7 @@ from itertools import islice
 from typing import Any
 
 from lessons.node import ImmutableList, Node
+from lessons.node.message import is_message, message_fields
 
 MAX_ITEMS = 6
 MAX_CHARACTERS = 60
@@ -22,7 +23,8 @@ def fields_of(value: Any) -> dict[str, Any]:
     """Return what an object stores, except dataclass fields with ``compare=False``."""
     if isinstance(value, tuple):
         return dict(zip(getattr(value, "_fields", ()), value, strict=False))
-    declared, ignored = _layout(type(value))
+    kind: type = type(value)
+    declared, ignored = _layout(kind)
     names = [*declared, *getattr(value, "__dict__", ())]
     return {
         name: getattr(value, name)
@@ -45,6 +47,11 @@ def _layout(kind: type) -> tuple[list[str], set[str]]:
     return declared, ignored
 
 
+def defines(value: object, method: str) -> bool:
+    """Return whether a value's class replaces one of the methods of ``object``."""
+    return getattr(type(value), method) is not getattr(object, method)
+
+
 def public_fields(value: object) -> dict[str, Any]:
     """Return the fields that hold data, without those that a host gives every node."""
     given = Node.__annotations__ if isinstance(value, Node) else {}
@@ -55,13 +62,17 @@ def public_fields(value: object) -> dict[str, Any]:
     }
 
 
-def in_order(items: Iterable[Any]) -> list[Any]:
-    """Sort the elements of a set, by their text if they have no order of their own."""
-    listed = list(items)
-    kinds = set(map(type, listed))
-    if kinds <= {str} or kinds <= {int, float}:
-        return sorted(listed)
-    return sorted(listed, key=brief)
+def sort_key(value: Any) -> tuple[int, Any]:
+    """Order values of any types, in a way that no hash or address affects."""
+    if isinstance(value, str):
+        return 1, value
+    if isinstance(value, int | float):
+        return 0, value
+    if isinstance(value, tuple):
+        return 2, tuple(map(sort_key, value))
+    if is_message(value):
+        return 3, tuple(map(sort_key, message_fields(value).values()))
+    return 4, brief(value)
 
 
 def brief(value: Any, depth: int = 3) -> str:
@@ -83,7 +94,7 @@ def brief(value: Any, depth: int = 3) -> str:
         return str(value.__name__)
     if isinstance(value, (Mapping, Set, *LISTS)) or is_dataclass(value):
         return _container(value, depth - 1) if depth else "…"
-    if type(value).__repr__ is object.__repr__:
+    if not defines(value, "__repr__"):
         return summary(value, depth - 1) if depth > 1 else type(value).__name__
     return brief(repr(value))
 
@@ -95,7 +106,7 @@ def _container(value: Any, depth: int) -> str:
     if isinstance(value, Mapping):
         parts = (f"{brief(k, depth)}: {brief(v, depth)}" for k, v in value.items())
     else:
-        items = in_order(value) if isinstance(value, Set) else value
+        items = sorted(value, key=sort_key) if isinstance(value, Set) else value
         parts = (brief(item, depth) for item in items)
     inside = some(parts, len(value))
     if isinstance(value, tuple):

@@ -9,10 +9,15 @@ from tests.page.browser.reader import FIRST, TIMEOUT
 if TYPE_CHECKING:
     from playwright.sync_api import Page
 
-SLIDER = """import ipywidgets as w
-slider, said = w.IntSlider(3, description="n"), w.HTML()
-slider.observe(lambda change: setattr(said, "value", f"squared: {change.new ** 2}"), "value")
-w.VBox([slider, said])"""  # noqa: E501
+SLIDER = """import lessons.notebook
+from ipywidgets import interact
+from lessons.minimal.hash_ring import Ring
+
+@interact(vnodes=(1, 8))
+def balance(vnodes=3):
+    ring = Ring()
+    ring.add_node("A", vnodes)
+    return ring"""
 
 
 def open_notebook(page: Page, address: str) -> Page:
@@ -42,4 +47,4 @@ def move_a_slider(tab: Page) -> None:
     tab.locator(".widget-slider .noUi-handle").focus()
     tab.keyboard.press("ArrowRight")
     # Unlike wait_for, expect would take a snapshot of the whole page at every poll.
-    tab.locator(".widget-html", has_text="squared: 16").wait_for()
+    tab.locator(".widget-output img[alt^='Ring with 1 node and 4 tokens']").wait_for()

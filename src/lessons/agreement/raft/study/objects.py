@@ -88,7 +88,7 @@ def draw_commands(
 ) -> Picture:
     """Draw the servers' logs, with ``describe(command)`` in each entry."""
     rows = list(map(LogRow.of, nodes.members))
-    ranked = sorted(rows, key=lambda row: row.role != "leader")
+    ranked = sorted(rows, key=lambda row: (row.role != "leader", row.status == "up"))
     hidden = [row.name for row in ranked[MAX_SERVERS:]]
     notes = [f"Not shown: {some(hidden, len(hidden), 3)}."] * bool(hidden)
     logs = Logs([row for row in rows if row.name not in hidden], describe, first)
@@ -181,6 +181,8 @@ class Logs:
             sketch.text("index", left - 12, 8, "index", "muted end")
         for index, rect in columns.items():
             sketch.text(f"index {index}", rect.cx, 8, f"{index:,}", "muted")
+            if index > self.oldest and index - 1 not in columns:
+                sketch.text(f"break {index}", rect.x - 11, 8, "…", "muted")
         y = 22.0
         for number, (row, heading) in enumerate(zip(self.rows, headings, strict=True)):
             sketch.put(heading.width / 2, y + heading.height / 2, heading)
@@ -225,6 +227,11 @@ class Logs:
                     sketch.text(f"{key} break", rect.x - 11, rect.cy, "…", "muted")
             elif index > row.last:
                 sketch.rect(key, rect, "band")
+        later = [rect for index, rect in columns.items() if index > row.last]
+        if later and row.last and row.last not in columns:
+            lines = ("ends at", f"{row.last:,}")
+            rect = later[0]._replace(y=y)
+            _cell(sketch, f"end {number}", rect, lines, "clear", "muted")
 
     def spoken(self) -> str:
         """Describe each server and the end of its log."""

@@ -30,6 +30,7 @@ CENTRE = (WIDTH / 2, WIDTH / 2)
 RADIUS = 126
 SLICES = 720  # A thinner range would be less than a pixel wide.
 MAX_NODES = 2 * CATEGORIES
+MAX_HANDLES = 24
 MAX_TICKS = 96
 MAX_NAMED_KEYS = 6
 MAX_DOTS = 300
@@ -67,9 +68,7 @@ def draw_listing(
             (each for each in SIZES if last < each), 1 << int(last).bit_length()
         )
         if tokens and size != SIZES[-1]:
-            notes.append(
-                f"Drawn with {size:,} positions: draw(ring, size=…) sets that."
-            )
+            notes.append(f"The positions are small, so we assume size={size}.")
     elif size <= last:
         raise ValueError(f"size is {size}: it must be above the last position, {last}")
     drawing = RingDrawing(tokens, size, lookups)
@@ -84,7 +83,7 @@ def draw_listing(
 
 def draw_full(ring: HashRing, keys: Iterable[Any] = ()) -> Picture:
     """Draw a ring of the full package."""
-    ring = deepcopy(ring)
+    ring = deepcopy(ring, {id(ring.members): ring.members})  # Those are read-only.
     tokens = list(zip(ring.tokens, ring.token_owners, strict=False))
     lookups = [Lookup(key, ring.hash(key), ring.owner(key)) for key in _listed(keys)]
     return RingDrawing(tokens, ring.ring_size, lookups).picture(type(ring).__name__, [])
@@ -193,6 +192,7 @@ class RingDrawing:
                 sketch.line(f"tick {number}", inner, outer, "line")
         if len(self.tokens) > SLICES:
             return
+        has_handles = len(self.tokens) <= MAX_HANDLES
         taken: list[Point] = []
         lengths = {
             token: (token[0] - self.positions[number - 1] - 1) % self.size
@@ -202,12 +202,17 @@ class RingDrawing:
             turn = position / self.size
             if len(self.tokens) > MAX_TICKS:  # Without ticks, name the range instead.
                 turn -= lengths[position, node] / self.size / 2
-            spot = polar(RADIUS + 23, turn, CENTRE)
             tag = self.tags.get(node, "")
-            room = max(15, text_width(tag, bold=True) + 6)
-            if tag and len(taken) < 32 and all(dist(spot, t) > room for t in taken):
-                sketch.text(f"tag {len(taken)}", *spot, tag, f"bold {self.tones[node]}")
-                taken.append(spot)
+            spot = polar(RADIUS + 23, turn, CENTRE)
+            room = max(24 if has_handles else 15, text_width(tag, bold=True) + 8)
+            if not tag or len(taken) == 32 or any(dist(spot, t) < room for t in taken):
+                continue
+            taken.append(spot)
+            tone = self.tones[node]
+            if has_handles:
+                handle = Rect.centred(*spot, min(room, 32) - 2, 22)
+                sketch.rect(f"handle {len(taken)}", handle, f"chip {tone}", 11)
+            sketch.text(f"tag {len(taken)}", *spot, tag, f"bold {tone}")
 
     def _keys(self, sketch: Sketch) -> None:
         dots: dict[str, str] = defaultdict(str)
@@ -240,7 +245,7 @@ class RingDrawing:
     def _shares(self) -> Sketch:
         pitch = 28 if len(self.tags) <= CATEGORIES else 22
         sketch = Sketch(WIDTH, 26 + pitch * len(self.tags))
-        names = {node: fitted(brief(node), 104) for node in self.tags}
+        names = {node: fitted(brief(node), 156) for node in self.tags}
         indent = 20 * self.has_letters
         left = indent + max(text_width(name, bold=True) for name in names.values()) + 10
         right = WIDTH - 52 * bool(self.lookups)

@@ -4,16 +4,18 @@ from __future__ import annotations
 
 from collections.abc import Callable, Hashable, Sequence
 from copy import deepcopy
+from dataclasses import replace
 from inspect import ismethod
+from itertools import chain
+from operator import is_
 from typing import Any, NamedTuple
 
 from lessons.node import Node
-from lessons.node.message import is_message
 from lessons.node.plain_data import is_frozen
 from lessons.notebook.picture import Picture, fitted, sentence
 from lessons.notebook.table import dotted_name
 from lessons.notebook.values import brief, counted, fields_of, some
-from lessons.replication.crdts.study.parts import Part, contents, ordered, parts_of
+from lessons.replication.crdts.study.parts import Part, contents, parts_of
 from lessons.viz.draw import (
     Arrow,
     Box,
@@ -29,6 +31,7 @@ from lessons.viz.draw import (
 from lessons.viz.draw.metrics import text_width
 from lessons.viz.draw.render import NARROW
 
+LISTING = "lessons.minimal.crdts"
 MAX_FIELDS = 5
 LABEL_WIDTH = 116
 NO_VALUE = object()
@@ -40,6 +43,10 @@ class Mark(NamedTuple):
     rank: int
     tone: Tone = None
     struck: bool = False
+
+    def chip(self, text: str) -> Chip:
+        """Draw a text with this mark."""
+        return Chip(text, tone=self.tone, struck=self.struck, dashed=self.struck)
 
 
 DROPPED = Mark(0, "muted", struck=True)
@@ -67,11 +74,19 @@ class State:
     def mark(self, choose: Callable[[str, Hashable], Mark]) -> None:
         """Put the parts in order, and decide how to draw each."""
         for field, parts in self.parts.items():
-            self.marked[field] = [(parts[k], choose(field, k)) for k in ordered(parts)]
+            marked = [(part, choose(field, key)) for key, part in parts.items()]
+            self.marked[field] = sorted(marked, key=lambda pair: pair[0].order())
+
+    def having(self, wanted: Mark) -> list[Part]:
+        """Return the parts that have a mark."""
+        pairs = chain.from_iterable(self.marked.values())
+        return [part for part, mark in pairs if mark == wanted]
 
     def box(self, title: str, key: str, width: float, lines: int) -> Box:
         """Draw the value, above about ``lines`` lines of parts."""
         fields = list(self.marked)
+        if len(fields) > MAX_FIELDS:  # Keep those that a merge affects.
+            fields.sort(key=lambda f: all(mark == SHARED for _, mark in self.marked[f]))
         labels = {field: fitted(field, LABEL_WIDTH) for field in fields[:MAX_FIELDS]}
         room = width - 36 - max(map(text_width, labels.values()), default=0)
         each = max(1, lines // max(1, sum(map(bool, self.marked.values()))))
@@ -79,7 +94,8 @@ class State:
             [Text(label, tone="muted"), _chips(self.marked[field], room, each)]
             for field, label in labels.items()
         ]
-        content: list[Content] = [fitted(self.value_text, width - 24)]
+        value = replace(sentence(fitted(self.value_text, 560)), width=width - 24)
+        content: list[Content] = [self.value_text and value]
         content.append(Grid(rows, gap=10, row_gap=6, align="start"))
         if hidden := len(fields) - len(labels):
             content.append(Text(f"and {counted(hidden, 'more field')}", tone="muted"))
@@ -95,10 +111,10 @@ class State:
 
 
 def _chips(marked: list[tuple[Part, Mark]], width: float, lines: int) -> Content:
-    """Draw as many parts as fit, starting with those that the merge affects."""
+    """Draw as many parts as fit, preferring those that the merge affects."""
     rows: list[list[Chip]] = [[]]
     used = 0.0
-    for part, mark in sorted(marked, key=lambda pair: pair[1].rank):
+    for part, mark in marked:
         texts = [fitted(line, width - 20) for line in part.lines()]
         needed = max(26, max(map(text_width, texts)) + 16) + 4
         if rows[-1] and used + needed > width:
@@ -107,12 +123,12 @@ def _chips(marked: list[tuple[Part, Mark]], width: float, lines: int) -> Content
             rows.append([])
             used = 0
         used += needed
-        text = "\n".join(texts)
-        rows[-1].append(
-            Chip(text, tone=mark.tone, struck=mark.struck, dashed=mark.struck)
-        )
+        rows[-1].append(mark.chip("\n".join(texts)))
     content: list[Content] = [Row(row, gap=4, overflow="keep") for row in rows if row]
     if hidden := len(marked) - sum(map(len, rows)):
+        ranked = sorted(marked, key=lambda pair: pair[1].rank)
+        if not all(map(is_, ranked, marked)):
+            return _chips(ranked, width, lines)
         content.append(Text(f"and {hidden:,} more", tone="muted"))
     return Column(content or Text("empty", tone="muted"), gap=4, align="start")
 
@@ -154,17 +170,26 @@ def draw_merge(first: Any, second: Any, names: Sequence[str]) -> Picture:
     states = [left, right, merged]
     for state in states:
         state.mark(fate)
-    changes = [
-        _changes(f"Kept from {titles[0]}", FROM_FIRST, merged),
-        _changes(f"Kept from {titles[1]}", FROM_SECOND, merged),
-        _changes("Made by the merge", NEW, merged),
-        _changes("Dropped or replaced", DROPPED, left, right),
-    ]
-    lines = [line for line in changes if line] + [_verdict(merged, reverse)]
-    lines += [sentence(text, "failed") for text in dict.fromkeys(remarks + more)]
+    meanings = {
+        FROM_FIRST: f"kept from {fitted(titles[0], 120)}",
+        FROM_SECOND: f"kept from {fitted(titles[1], 120)}",
+        SHARED: "in both",
+        NEW: "made by the merge",
+        DROPPED: "dropped",
+    }
     said = [state.spoken(title) for state, title in zip(states, titles, strict=True)]
+    legend = []
+    for mark, meaning in meanings.items():
+        holders = [left, right] if mark == DROPPED else [merged]
+        if parts := [part for state in holders for part in state.having(mark)]:
+            legend.append(Row([mark.chip("x"), Text(meaning, tone="muted")], gap=6))
+            listed = some(map(str, parts), len(parts), 4)
+            said.append(f"{meaning[0].upper()}{meaning[1:]}: {listed}.")
+    lines = [_verdict(merged, reverse)]
+    lines += [sentence(text, "failed") for text in dict.fromkeys(remarks + more)]
     alt = " ".join([*said, *(str(line.text) for line in lines)])
-    return Picture("", [_layout(states, titles), Column(lines, gap=4)], alt=alt)
+    key = Row(legend, gap=14, overflow="wrap")
+    return Picture("", [_layout(states, titles), key, lines], alt=alt)
 
 
 def _layout(states: list[State], titles: list[str]) -> Content:
@@ -174,7 +199,7 @@ def _layout(states: list[State], titles: list[str]) -> Content:
     inputs = Row([box(0, 344, 4), box(1, 344, 4)], gap=28, align="stretch")
     arrows = [Arrow(f"state {number}", "state 2", tone="muted") for number in (0, 1)]
     first, second, merged = (box(number, NARROW, 3) for number in range(3))
-    stacked = [first, "merged with", second, "gives", merged]
+    stacked: Content = [first, "merged with", second, "gives", merged]
     wide = Column([inputs, box(2, 640, 4), arrows], gap=36)
     return Responsive(wide, Column(stacked, gap=4, align="stretch"))
 
@@ -212,32 +237,12 @@ def _merge(
             f"merge returned {brief(returned)}: it must either return a "
             f"{type(own).__name__} or change its own"
         )
-    if is_unchanged and is_message(own):
+    is_immutable = any(base.__module__ == LISTING for base in type(own).__mro__)
+    if is_unchanged and is_immutable:
         raise TypeError(f"merge returned {returned}: it must return the new state")
     after = {field: set(parts) for field, parts in parts_of(other).items()}
     is_harmed = returned is not other and after != given.keys
     return result, ["The merge also changes the state that it is given."] * is_harmed
-
-
-def _changes(label: str, wanted: Mark, *states: State) -> Text | None:
-    """List the parts that have a mark, field by field."""
-    fields: dict[str, list[Part]] = {}
-    for number, state in enumerate(states):
-        for field, marked in state.marked.items():
-            earlier = {
-                id(part)
-                for key, part in state.parts[field].items()
-                if number and states[0].has(field, key)
-            }
-            found = [p for p, mark in marked if mark is wanted and id(p) not in earlier]
-            if found:
-                fields.setdefault(field, []).extend(found)
-    said = [
-        f"{some((fitted(str(part), 150) for part in parts), len(parts), 2)} in {field}"
-        for field, parts in list(fields.items())[:3]
-    ]
-    said += [f"parts of {counted(len(fields) - 3, 'more field')}"] * (len(fields) > 3)
-    return sentence(f"{label}: {'; '.join(said)}.", wanted.tone) if said else None
 
 
 def _verdict(merged: State, reverse: State) -> Text:
@@ -252,15 +257,17 @@ def _verdict(merged: State, reverse: State) -> Text:
 
     def only(state: State, other: State, field: str) -> str:
         parts = state.parts.get(field, {})
-        keys = [key for key in ordered(parts) if not other.has(field, key)]
-        return some((str(parts[key]) for key in keys), len(keys), 2) or "nothing"
+        own = [part for key, part in parts.items() if not other.has(field, key)]
+        texts = (f"“{fitted(str(part), 150)}”" for part in sorted(own, key=Part.order))
+        return some(texts, len(own), 2) or "nothing"
 
-    details = (
+    details = [
         f"{field} has {only(reverse, merged, field)} "
         f"instead of {only(merged, reverse, field)}"
-        for field in fields
-    )
-    text = f"The other order gives a different state: {some(details, len(fields), 3)}."
+        for field in fields[:3]
+    ]
+    details += [f"{len(fields)} fields differ in all"] * (len(fields) > 3)
+    text = f"The other order gives a different state: {'; '.join(details)}."
     if merged.value_text and contents(merged.value) == contents(reverse.value):
         return sentence(f"{text} The value is the same.", "pending", bold=True)
     return sentence(f"✕ {text}", "failed", bold=True)

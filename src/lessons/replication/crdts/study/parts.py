@@ -10,7 +10,7 @@ from random import Random
 from typing import Any, NamedTuple
 
 from lessons.notebook.table import dotted_name
-from lessons.notebook.values import LISTS, brief, fields_of, in_order
+from lessons.notebook.values import LISTS, brief, defines, fields_of, sort_key
 from lessons.replication.crdts.dot_store import CausalCRDT
 from lessons.replication.crdts.orset import TaggedSet
 
@@ -36,6 +36,10 @@ class Part(NamedTuple):
             element, *dot = fields_of(item).values()
             return [brief(element), brief(tuple(dot))]
         return [brief(item)]
+
+    def order(self) -> tuple[int, Any]:
+        """Return the key by which the parts of a field are sorted."""
+        return sort_key(self.item if self.key is NO_KEY else self.key)
 
     def __str__(self) -> str:
         return " ".join(self.lines())
@@ -78,13 +82,13 @@ def _is_record(value: Any) -> bool:
         return False
     if isinstance(value, (Enum, Random, Mapping, Set, *LISTS)):
         return False
-    has_equality = type(value).__eq__ is not object.__eq__
+    has_equality = defines(value, "__eq__")
     return is_dataclass(value) or not has_equality or hasattr(value, "merge")
 
 
-def _member(item: Any) -> Hashable:
+def _member(item: Hashable) -> Hashable:
     """Return the contents of a key or an element, which usually compares by value."""
-    return contents(item) if type(item).__eq__ is object.__eq__ else item
+    return item if defines(item, "__eq__") else contents(item)
 
 
 def contents(value: Any, within: tuple[int, ...] = ()) -> Hashable:
@@ -109,13 +113,3 @@ def contents(value: Any, within: tuple[int, ...] = ()) -> Hashable:
     if not isinstance(value, Hashable):
         return contents(fields_of(value), within)
     return value.__name__ if ismethod(value) else value
-
-
-def ordered(parts: Mapping[Hashable, Part]) -> list[Hashable]:
-    """Return the keys of a field's parts, in an order that no hash affects."""
-    labels = {
-        key: part.item if part.key is NO_KEY else part.key
-        for key, part in parts.items()
-    }
-    ranks = {id(label): rank for rank, label in enumerate(in_order(labels.values()))}
-    return sorted(parts, key=lambda key: ranks[id(labels[key])])

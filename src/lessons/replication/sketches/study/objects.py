@@ -17,7 +17,7 @@ if TYPE_CHECKING:
 
 MAX_BITS = 256
 CELL = 18
-MARGIN = 34  # For the position of each row's first bit.
+MARGIN = 40  # For the position of each row's first bit.
 
 
 def draw_listing(bloom: listing.BloomFilter) -> Picture:
@@ -54,7 +54,7 @@ def _rows(bits: Sequence[int], length: int) -> Sketch:
         row, column = divmod(position, length)
         rect = Rect(MARGIN + column * CELL, row * (CELL + 4), CELL - 2, CELL + 1)
         if column == 0:
-            sketch.text(f"row {row}", MARGIN - 8, rect.cy, str(position), "muted end")
+            sketch.text(f"row {row}", MARGIN - 8, rect.cy, f"{position}:", "bold end")
         sketch.rect(f"bit {position}", rect, "solid new" if bit else "band", 3)
         style = "bold inverse" if bit else "muted"
         sketch.text(f"digit {position}", rect.cx, rect.cy, str(int(bit)), style)

@@ -1,0 +1,167 @@
+"""The picture of a merge, for the book's CRDTs and for a reader's own classes."""
+
+from __future__ import annotations
+
+import pickle
+import re
+from collections import Counter
+from dataclasses import dataclass, field
+from types import SimpleNamespace
+from typing import Any
+
+import numpy as np
+import pytest
+from hypothesis import given, settings
+from hypothesis import strategies as st
+
+from lessons.minimal.crdts import GCounter, ORSet
+from lessons.notebook import draw, draw_merge
+from lessons.notebook.table import CRDT, entry_for
+from lessons.replication import crdts as full
+from tests.effort import examples
+from tests.notebook.gallery import SIZED, assert_fits, or_set, struck
+from tests.source import ROOT
+
+SAME = "The other order gives the same state."
+STEPS = st.tuples(
+    st.sampled_from(["alice", "bob"]),
+    st.sampled_from(["add", "remove"]),
+    st.sampled_from(["milk", "tea"]),
+)
+COUNTS = st.dictionaries(st.sampled_from("ab"), st.integers(1, 2))
+
+
+class Overwrites:
+    """A wrong counter that changes its own state, and has no ``__eq__``."""
+
+    __slots__ = ("_counts",)
+
+    def __init__(self, counts: dict[str, int]) -> None:
+        self._counts = counts
+
+    def merge(self, other: Overwrites) -> None:
+        self._counts.update(other._counts)
+
+
+@settings(max_examples=examples(20))
+@given(st.lists(STEPS, max_size=4))
+def test_exactly_the_entries_that_a_merge_drops_are_struck(steps: Any) -> None:
+    states = dict.fromkeys(["alice", "bob"], or_set(1))
+    for name, action, item in steps:
+        state = states[name]
+        states[name] = state.add(name, item) if action == "add" else state.remove(item)
+    alice, bob = states.values()
+    dropped = (alice.entries | bob.entries) - alice.merge(bob).entries
+    figure = draw_merge(alice, bob)
+    dots = {text for text in struck(figure) if text.startswith("(")}
+    assert dots == {f"({entry.replica}, {entry.counter})" for entry in dropped}
+    assert SAME in figure.alt
+
+
+@settings(max_examples=examples(30))
+@given(COUNTS, COUNTS)
+def test_a_readers_class_is_compared_by_its_fields(first: Any, second: Any) -> None:
+    own = Overwrites(dict(first))
+    figure = draw_merge(own, Overwrites(second))
+    assert (SAME in figure.alt) == (first | second == second | first)
+    assert own._counts == first
+
+
+@pytest.mark.parametrize(
+    "kind", ["counter", "register", "set", "tombstones", "full set", "timed set"]
+)
+def test_drawing_and_merging_change_neither_state(kind: str) -> None:
+    states = [SIZED[kind](count) for count in (2, 40)]
+    before = pickle.dumps(states)
+    assert_fits(draw_merge(*states))
+    draw(states[0])
+    assert pickle.dumps(states) == before
+
+
+def test_every_empty_crdt_of_the_full_package_is_drawn() -> None:
+    kinds = [kind for kind in vars(full).values() if isinstance(kind, type)]
+    kinds = [k for k in kinds if entry_for(k) == CRDT and not k.__abstractmethods__]
+    assert len(kinds) > 10
+    for kind in kinds:
+        state = kind()
+        assert kind.__name__ in draw(state).alt
+        assert SAME in draw_merge(state, kind()).alt
+        assert pickle.dumps(state) == pickle.dumps(kind())
+
+
+def test_a_large_merge_keeps_what_changed_in_sight() -> None:
+    figure = draw_merge(or_set(300), or_set(300).remove("tea"))
+    assert struck(figure) == ["tea", "(alice, 3)"]
+
+
+@pytest.mark.parametrize(
+    "wrap",
+    [
+        lambda n: [n],
+        lambda n: np.array([n, 0]),
+        lambda n: Counter(a=n),
+        lambda n: {"a": Overwrites({"a": n})},
+        lambda n: {Overwrites({"a": n})},
+        lambda n: SimpleNamespace(a=n),
+        lambda n: 1 + n * 2**-52,
+    ],
+)
+def test_fields_of_any_type_are_compared_by_their_contents(wrap: Any) -> None:
+    @dataclass
+    class KeepsItsOwn:
+        data: Any
+        name: str = field(compare=False)
+
+        def merge(self, other: Any) -> Any:
+            return self
+
+    for number in (1, 2):
+        figure = draw_merge(KeepsItsOwn(wrap(1), "a"), KeepsItsOwn(wrap(number), "b"))
+        assert (SAME in figure.alt) == (number == 1)
+        assert_fits(figure)
+
+
+def test_a_merge_that_changes_its_argument_is_reported() -> None:
+    class Steals(Overwrites):
+        def merge(self, other: Any) -> None:
+            super().merge(other)
+            other._counts.clear()
+
+    assert "also changes" in draw_merge(Steals({}), Steals({"a": 1})).alt
+    assert "also changes" not in draw_merge(Overwrites({}), Overwrites({"a": 1})).alt
+
+
+class ForgetsToReturn(GCounter):
+    def merge(self, other: Any) -> Any:
+        super().merge(other)
+
+
+class ReturnsCounts(Overwrites):
+    def merge(self, other: Any) -> Any:
+        return self._counts | other._counts
+
+
+@pytest.mark.parametrize(
+    ("first", "second", "message"),
+    [
+        ({1}, {2}, "with a merge method"),
+        (GCounter(), ORSet(), "of one class"),
+        (ORSet(), full.ORSet(), "of one class"),
+        (ForgetsToReturn(), ForgetsToReturn(), "must return the new state"),
+        (ReturnsCounts({}), ReturnsCounts({}), "either return a ReturnsCounts"),
+    ],
+)
+def test_what_cannot_be_merged_is_refused(
+    first: Any, second: Any, message: str
+) -> None:
+    with pytest.raises(TypeError, match=message):
+        draw_merge(first, second)
+
+
+def test_the_readmes_picture_is_what_its_code_draws() -> None:
+    readme = (ROOT / "README.md").read_text(encoding="utf8")
+    ((code, last),) = re.findall(r"```python\n([^`]*)\n(draw_merge.*)", readme)
+    names: dict[str, Any] = {}
+    exec(f"{code}\nfigure = {last}", names)
+    saved = (ROOT / "book/merge.svg").read_text(encoding="utf8")
+    assert names["figure"].svg() == saved, "save the README's picture again"
