@@ -8,6 +8,7 @@ import pytest
 from lessons.check import Succeeds, Sweep, invariant, replay, shrink, sweep
 from lessons.check.shrinking.repro_command import command_for
 from lessons.check.sweeps import Case, judge
+from lessons.check.sweeps.early_sends import last_messages
 from lessons.node import Client, Node, TimedOut, message
 from lessons.sim import Link, Nemesis, Simulation
 
@@ -123,3 +124,39 @@ def test_some_seeds_drop_messages_and_cut_a_client_off_with_its_server():
     actions = [each for seed in range(80) for each in replay(AIMED, seed).sim.actions]
     assert any(each.name == "drop" for each in actions)
     assert any(each.args.get("groups") == [["n1", "alice"]] for each in actions)
+
+
+class RepliesFirst(Log):
+    watched = ("stored",)
+
+    @property
+    def stored(self):
+        return tuple(self.disk.keys())
+
+    def on_append(self, sender, request):
+        self.reply(request)
+        self.disk.put(str(request.number), True)
+        self.disk.sync()
+
+
+HASTY = replace(AIMED, parameters={"design": RepliesFirst, "kinds": ("clock_drift",)})
+
+
+def test_a_crash_fits_between_a_reply_and_a_sync_of_the_same_handler():
+    assert sweep(HASTY, range(3)).holds
+    assert sweep(AIMED.crashing_before_sync("n?"), range(3)).holds
+    assert sweep(HASTY.crashing_before_sync("n2"), range(3)).holds
+    for seed in range(3):
+        case = Case(HASTY.crashing_before_sync("n?"), seed)
+        assert judge(case).finding.name == "Durable"
+        assert judge(case.with_explicit_faults()).finding == judge(case).finding
+
+
+def test_the_last_messages_are_paired_with_the_recovered_state():
+    sim = judge(Case(HASTY.crashing_before_sync("n1"), 0)).sim
+    lost = set(sim.node("alice").acknowledged) - set(sim.state["n1"].stored)
+    found = list(last_messages(sim))
+    assert {str(request.number) for _, request, _ in found} == lost != set()
+    for sent, _, recovered in found:
+        kept = {str(number) for number in range(sent.message.number)} - lost
+        assert set(recovered["stored"]) == kept

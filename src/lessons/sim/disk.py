@@ -99,7 +99,7 @@ class SimDisk(Store):
 
     def __init__(self, owner: str, model: DiskModel, rng: Random, time: Time) -> None:
         super().__init__(owner, model.capacity)
-        self._model = model
+        self.model = model
         self.rng = rng
         self._time = time
         self._durable = Contents()
@@ -124,7 +124,7 @@ class SimDisk(Store):
         """See ``Disk.sync``. The writes become durable only when the sync completes."""
         if self.failure is not None:
             raise self.failure
-        done = self._time.spend(self._model.sync * self.slowness)
+        done = self._time.spend(self.model.sync * self.slowness)
         if self.failing:
             self._fail()
         for write in self._pending:
@@ -196,8 +196,8 @@ class SimDisk(Store):
 
     def possible_fates(self) -> list[tuple[str, ...]]:
         """Return the outcomes that a crash could have for each non-durable write."""
-        keep = self._model.keep
-        tear = self._model.tear
+        keep = self.model.keep
+        tear = self.model.tear
         chances = {"lost": 1 - keep, "kept": keep * (1 - tear), "torn": keep * tear}
         of_file = tuple(fate for fate, chance in chances.items() if chance)
         of_table = ("lost",) * (keep < 1) + ("kept",) * (keep > 0)
@@ -208,7 +208,7 @@ class SimDisk(Store):
     @property
     def limit(self) -> int | None:
         """The capacity in bytes set by a fault, or None if the model's applies."""
-        return None if self.capacity == self._model.capacity else self.capacity
+        return None if self.capacity == self.model.capacity else self.capacity
 
     @property
     def needs_sync(self) -> bool:
@@ -256,11 +256,11 @@ class SimDisk(Store):
         return fate
 
     def _random_fate(self, write: _Write) -> str:
-        if self.rng.random() >= self._model.keep:
+        if self.rng.random() >= self.model.keep:
             return "lost"
         return (
             "torn"
-            if write.name == "write" and self.rng.random() < self._model.tear
+            if write.name == "write" and self.rng.random() < self.model.tear
             else "kept"
         )
 

@@ -5,10 +5,12 @@ from __future__ import annotations
 from collections.abc import Callable, Mapping, Sequence
 from contextlib import suppress
 from dataclasses import dataclass, field, replace
+from functools import partial
 from typing import Any
 
 from lessons.check.check_result import CheckResult
 from lessons.check.sweeps.adversary import run_with_aimed_faults
+from lessons.check.sweeps.early_sends import crash_early_senders, with_timed_syncs
 from lessons.check.sweeps.heavy_tails import heavy_tails, is_chosen
 from lessons.node import plain_number
 from lessons.node.validation import convert_numbers
@@ -51,6 +53,7 @@ class Sweep:
             heavy-tailed delays and up to 50% loss, until ``until``. (A link that
             neither reorders nor loses messages only gets the delays.) No protocol need
             make progress on such a network, so those runs are judged only for safety.
+        early_senders: The nodes that were given to ``crashing_before_sync``.
 
     Raises:
         TypeError: If ``build`` or a final check is not callable, or ``operations`` is a
@@ -67,6 +70,7 @@ class Sweep:
     aimed: bool = False
     work: FinalCheck | None = None
     asynchronous: bool = False
+    early_senders: tuple[str, ...] = ()
 
     def __post_init__(self) -> None:
         convert_numbers(self, "until")
@@ -97,6 +101,25 @@ class Sweep:
                     f"final_checks has {check!r}: each must be a function of the "
                     "simulation"
                 )
+
+    def crashing_before_sync(self, node: str, *others: str) -> Sweep:
+        """Return a variant that aims its faults between a message and a later sync.
+
+        Syncs take time in it. Until the last planned action, a node that sends a
+        message while a write is not yet durable often restarts without that write.
+
+        Args:
+            node: A node that may crash, as a name or a pattern such as "n?".
+            *others: Further such nodes.
+        """
+        return replace(
+            self,
+            build=partial(with_timed_syncs, self.build),
+            name="",
+            aimed=True,
+            asynchronous=False,
+            early_senders=(node, *others),
+        )
 
     @property
     def checks(self) -> tuple[FinalCheck, ...]:
@@ -156,13 +179,20 @@ class Case:
         """Whether some of the faults are chosen during the run."""
         return self.sweep.aimed and self.actions is None
 
+    def aim_faults(self, sim: Simulation) -> None:
+        """Run the part of a simulation in which an adversary chooses faults."""
+        if self.sweep.early_senders:
+            crash_early_senders(sim, self.sweep.early_senders, self.end)
+        else:
+            run_with_aimed_faults(sim, self.end)
+
     def with_explicit_faults(self) -> Case:
         """Return the same run, with all of its faults listed in ``actions``."""
         sim = self.build()
         past = set(map(id, sim.actions)) - set(map(id, sim.planned))
         if self.is_aimed:
             with suppress(Exception):  # The returned case raises it again.
-                run_with_aimed_faults(sim, self.end)
+                self.aim_faults(sim)
         actions = [action for action in sim.actions if id(action) not in past]
         return replace(self, actions=tuple(sorted(actions, key=lambda each: each.at)))
 

@@ -9,7 +9,6 @@ from traceback import format_exception
 
 from lessons.check.check_result import CheckResult, first_failure
 from lessons.check.consistency.result import NOTHING_TO_CHECK
-from lessons.check.sweeps.adversary import run_with_aimed_faults
 from lessons.check.sweeps.case import Case, FinalCheck, name_of
 from lessons.check.sweeps.wire import messages_have_handlers, messages_survive_the_codec
 from lessons.node import LessonsError
@@ -102,7 +101,7 @@ def judge(case: Case) -> CaseResult:
     try:
         sim = case.build()
         if case.is_aimed:
-            run_with_aimed_faults(sim, case.end)
+            case.aim_faults(sim)
         if sim.violation is None:
             sim.run(case.end)
         own = case.sweep.checks
