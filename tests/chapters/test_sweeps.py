@@ -73,6 +73,8 @@ def test_every_sweep_with_a_nemesis_aims_its_faults(chapter: str) -> None:
     ("name", "seed"),
     [
         ("foundations/failure_detection:outage", 3),
+        ("operations/deployment:minimal_start_up", 10),
+        ("operations/deployment:start_up", 56),
         ("operations/monitoring:dashboards", 7),
         ("storage/object_store:objects", 14),
         ("storage/search:replicas", 11),

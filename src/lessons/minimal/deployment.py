@@ -67,6 +67,8 @@ class Start:
 class Stop:
     """Tells a host to stop its instance."""
 
+    only_if_starting: bool = False
+
 
 @message
 class Poll:
@@ -119,6 +121,8 @@ class Host(Node):
 
     async def on_stop(self, controller: str, command: Stop) -> None:
         """Deregister, drain, and only then stop."""
+        if command.only_if_starting and self.state != "starting":
+            return  # It has become ready since its report, and may now be needed.
         self.state = "draining"
         self.send("gateway", Routing(registered=False))
         await self.sleep(LINGER)  # The gateway may not have heard yet.
@@ -150,11 +154,11 @@ def plan(desired: Desired, observed: dict[str, Report]) -> dict[str, Start | Sto
     old = [host for host in ready + starting if host not in new]
     commands: dict[str, Start | Stop] = {}
 
-    # Only ready instances are capacity, so an old one that is starting can always go.
+    # Only ready instances are capacity, so an old one can go if it is still starting.
     spare = len(ready) - (desired.replicas - desired.max_unavailable)
     for host in old:
         if host in starting:
-            commands[host] = Stop()
+            commands[host] = Stop(only_if_starting=True)
         elif spare > 0:
             commands[host] = Stop()
             spare -= 1

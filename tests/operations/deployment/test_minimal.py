@@ -32,7 +32,15 @@ def test_a_draining_instance_counts_against_the_surge():
 def test_a_rollback_stops_the_instance_that_never_became_ready():
     observed = dict.fromkeys("abc", Report("v1", "ready"))
     observed["d"] = Report("broken", "starting")
-    assert plan(Desired("v1"), observed) == {"d": Stop()}
+    assert plan(Desired("v1"), observed) == {"d": Stop(only_if_starting=True)}
+
+
+def test_a_stop_for_a_starting_instance_spares_one_that_has_become_ready():
+    sim = fleet(actions="0.5 alice deploy v2; 0.53 pause controller")
+    sim.at(2.0).resume("controller")
+    sim.run(2.5)
+    assert sim.violation is None
+    assert RolloutConverges(sim) is None
 
 
 @pytest.mark.parametrize("design", [ReadyAtOnce, StopsAtOnce])

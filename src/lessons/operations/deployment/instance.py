@@ -55,7 +55,8 @@ class SlotReport:
         state: "stopped" (free), "starting", "ready", "failed" or "stopping".
         service: The service of its instance.
         revision: The revision of its instance.
-        nonce: Must accompany a command. It expires at the next probe.
+        nonce: Must accompany a command. It expires at the next probe, or when the
+            instance becomes ready.
         needs: The instance's millicores, bytes of memory and bytes of disk.
         age: Seconds since this run began.
         run: Identifies this start of the instance.
@@ -253,6 +254,8 @@ class ManagedInstance(Node):
                 ) > 1e-6:
                     await self.sleep(left)
                 self.state = "ready"
+                # A stop that is on its way assumes that we are not yet capacity.
+                self.nonce = self.run, self.nonce[1] + 1
                 return
         # Failing cancels this task, so it must happen outside it.
         self.after(0.0, self.fail, revision, self.run)

@@ -15,6 +15,8 @@ class DoesNotLinger(WatchedHost):
     """Finishes the requests in flight, but does not wait for the gateway to hear."""
 
     async def on_stop(self, controller: str, command: Stop) -> None:
+        if command.only_if_starting and self.state != "starting":
+            return
         self.state = "draining"
         self.send("gateway", Routing(registered=False))
         while self.in_flight:

@@ -51,6 +51,8 @@ class StopsAtOnce(WatchedHost):
 
     async def on_stop(self, controller: str, command: Stop) -> None:
         """Stop, and deregister afterwards."""
+        if command.only_if_starting and self.state != "starting":
+            return
         self.state = "stopped"
         self.send("gateway", Routing(registered=False))
 
@@ -113,6 +115,16 @@ class User(Client):
         self.lost += not served
 
 
+class PatientUser(User):
+    """Does not know when the fleet will be up."""
+
+    async def session(self) -> None:
+        """Count failures only after a request has been served."""
+        while not (await self.call("gateway", Request())).ok:
+            await self.sleep(self.request_interval)
+        await super().session()
+
+
 def fleet(
     seed: int | str = 1,
     *,
@@ -140,8 +152,11 @@ def fleet(
     return sim
 
 
-def with_controller_faults(seed: int) -> Simulation:
-    """Draw a fleet, its bounds and its releases, while the controller has faults."""
+def with_controller_faults(seed: int, from_start: bool = False) -> Simulation:
+    """Draw a fleet, its bounds and its releases, while the controller has faults.
+
+    Releases and faults begin once the fleet is up, or at once with ``from_start``.
+    """
     rng = Random(seed)
     replicas = rng.randint(1, 5)
     unavailable = rng.choice((0, rng.randrange(replicas)))
@@ -155,16 +170,20 @@ def with_controller_faults(seed: int) -> Simulation:
     sim.add("gateway", minimal.Gateway)
     sim.add(hosts, WatchedHost)
     sim.add("alice", Operator, desired=Desired("v1", replicas, surge, unavailable))
-    up = BOOT + 6 * delay
-    sim.add("bob", User, request_interval=log_uniform(rng, 0.03, 0.3), begin=up)
+    up = 0.0 if from_start else BOOT + 6 * delay
+    user = PatientUser if from_start else User
+    sim.add("bob", user, request_interval=log_uniform(rng, 0.03, 0.3), begin=up)
     sim.at(0.01).ask("bob", "early")
     versions = rng.choices(("v1", "v2", "broken"), k=rng.randint(0, 3))
-    time = up
+    time = first = BOOT * rng.uniform(0.1, 0.7) if from_start else up
     for version in (*versions, rng.choice(("v1", "v2", "v3"))):
         sim.at(time).ask("alice", "deploy", [version])
         time += BOOT * log_uniform(rng, 0.1, 1.1)
     nemesis = Nemesis(("crash", "pause"), 0.6, log_uniform(rng, 0.02, 1.5))
     sim.apply(nemesis.plan(rng, ("controller",), up, 4 * BOOT))
+    if from_start:  # A nemesis waits for some time before its first fault.
+        sim.at(time := first + rng.uniform(0.0, 0.2)).pause("controller")
+        sim.at(time + rng.uniform(0.0, BOOT)).resume("controller")
     if rng.random() < 0.25:  # A slow host fails requests, but the bounds must hold.
         sim.set_invariants((CapacityMaintained, SurgeBounded))
         host = rng.choice(hosts)

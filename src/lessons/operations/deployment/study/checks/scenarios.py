@@ -27,6 +27,7 @@ from lessons.operations.deployment.study.checks import workload
 from lessons.operations.deployment.study.checks.invariants import (
     ALWAYS,
     PROMISES,
+    CapacityMaintained,
     EveryRecordReadable,
     RolloutConverges,
     UnreachableInstancesGetNoTraffic,
@@ -34,7 +35,7 @@ from lessons.operations.deployment.study.checks.invariants import (
 from lessons.operations.gateway import Gateway, Route, ServicePolicy, WeightedRoundRobin
 from lessons.operations.service_registry import HealthCheck, Registry
 from lessons.operations.service_registry.registrations import RETENTION
-from lessons.sim import Constant, Link, Nemesis, Simulation, Uniform, script
+from lessons.sim import Constant, Link, Nemesis, Network, Simulation, Uniform, script
 
 STORE = ("store",)
 REGISTRIES = ("registry",)
@@ -105,7 +106,7 @@ def shop(
     pause: float = 0.5,
     begin: float = OPENS,
     controllers: Sequence[str] = ("c1",),
-    network: Link = STEADY,
+    network: Link | Network = STEADY,
     ttl: float = QUICK.ttl,
     **periods: float,
 ) -> Simulation:
@@ -213,6 +214,27 @@ def busy_rollout(seed: int) -> Simulation:
     return sim
 
 
+class UnevenSlot(workload.ShopSlot):
+    """Loads in a random time, so that the oldest instance may be ready last."""
+
+    async def load(self, revision: ServiceSpec) -> bool:
+        await self.sleep(self.rng.choice((0.0, workload.LOAD)))
+        return await super().load(revision)
+
+
+def early_release(seed: int) -> Simulation:
+    """Release v2 while v1 is starting, with slow commands from the controller."""
+    rng = Random(seed)
+    count = rng.randint(2, 3)
+    strategy = RollingUpdate(rng.randint(0, 1), rng.randint(1, count - 1))
+    slow = {("c1", f"n{n + 1}"): Link(Uniform(0.0, 0.23)) for n in range(count)}
+    network = Network(STEADY, slow)
+    sim = shop(UnevenSlot, seed=seed, strategy=strategy, count=count, network=network)
+    sim.set_invariants((CapacityMaintained, *ALWAYS))  # Bob may come too early.
+    sim.at(rng.uniform(0.5, OPENS)).ask("alice", "deploy", ["v2"])
+    return sim
+
+
 SWEEPS = {
     "rollouts": Sweep(trial, TRIAL + 0.5, settles, name="rollouts", aimed=True),
     "minimal": Sweep(
@@ -223,5 +245,10 @@ SWEEPS = {
         aimed=True,
     ),
     "busy": Sweep(busy_rollout, TRIAL + 1.2, settles, name="busy"),
+    "start_up": Sweep(early_release, TRIAL, settles),
 }
-LISTING_SWEEPS = {"minimal": 70}
+SWEEPS["minimal_start_up"] = replace(
+    SWEEPS["minimal"], parameters={"from_start": True}, name="minimal_start_up"
+)
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("controller")
+LISTING_SWEEPS = {"minimal": 45, "minimal_start_up": 25, "minimal_syncs": 3}
