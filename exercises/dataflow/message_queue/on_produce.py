@@ -51,10 +51,11 @@ BUGS = {
     "a follower appends": FUNCTION.changed("not self.leading", "False"),
     "misses a duplicate at offset 0": FUNCTION.changed("offset is None", "not offset"),
     "omits the epoch": FUNCTION.changed("epoch=epoch", "epoch=0"),
+    "waits beyond its epoch": FUNCTION.changed("self.state.epoch == epoch", "True"),
+    "waits as any leader": FUNCTION.changed("state.epoch == epoch", "leading"),
 }
 SUBTLE_BUGS = {
     "acknowledges too early": FUNCTION.changed("offset < self", "offset <= self"),
-    "waits beyond its epoch": FUNCTION.changed("self.state.epoch == epoch", "True"),
 }
 
 
@@ -97,6 +98,22 @@ def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
             given="a follower receives a record from a producer",
         )
 
+    def a_later_epoch_does_not_acknowledge_a_lost_record() -> None:
+        run = Scripted(FUNCTION.class_with(attempt), ["alice", "n2", CONTROLLER])
+        run.node.adopt(PartitionState(epoch, "n1", ("n1", "n2")))
+        run.send(Produce(records[0]))
+        run.node.adopt(PartitionState(epoch + 1, "n2", ("n1", "n2")))
+        run.node.save((replace(records[1], epoch=epoch + 1),))
+        run.node.adopt(PartitionState(epoch + 2, "n1", ("n1",)))
+        run.wait(TIMEOUT)
+        expect_equal(
+            run.received("alice"),
+            [],
+            given=f"the replies if the leader of epoch {epoch} appends x, and during "
+            f"one sleep has it replaced by y and leads again in epoch {epoch + 2}",
+        )
+
     yield replicated_records_are_acknowledged
     yield a_retry_gets_the_same_offset
     yield a_follower_stays_silent
+    yield a_later_epoch_does_not_acknowledge_a_lost_record

@@ -16,8 +16,10 @@ from lessons.replication.crdts.study.checks.scenarios import (
     MINIMAL_TYPES,
     EventualConvergence,
     converged,
+    merges_something,
     minimal_trial,
     phones,
+    random_exchanges,
     shopping,
 )
 from lessons.trace import Changed, Sent
@@ -94,3 +96,17 @@ def test_the_observer_lets_equal_replicas_stop_answering_each_other() -> None:
     with edited("crdts", "Replica.on_gossip", old, f"{answer}\n        {old}"):
         build = declaration("replication/crdts", "checks.scenarios", "minimal_trial")
         assert plain < len(build(0).run(until=3.0).only(Sent)) <= 3 * plain
+
+
+def test_a_merge_that_changes_nothing_does_not_count_as_work(monkeypatch):
+    def idleness():
+        sim = random_exchanges(0)
+        sim.set_invariants(())
+        sim.run(1.0)
+        return merges_something(sim), type(sim.state.watching("crdt")[0].crdt)
+
+    problem, crdt = idleness()
+    assert problem is None
+    monkeypatch.setattr(crdt, "merge", lambda self, other: self)
+    problem, _ = idleness()
+    assert problem

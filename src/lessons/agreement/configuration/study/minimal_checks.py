@@ -7,7 +7,7 @@ from collections.abc import Iterator
 from contextlib import suppress
 from itertools import product
 from random import Random
-from typing import ClassVar, cast
+from typing import Any, ClassVar, cast
 
 from lessons.agreement.configuration.study.checks.invariants import (
     BoundedBlastRadius,
@@ -23,6 +23,7 @@ from lessons.agreement.configuration.study.minimal_scenarios import (
     proxy_names,
 )
 from lessons.check import Changes, Sweep, invariant, log_uniform, variant
+from lessons.check.observing import world_of
 from lessons.check.sweeps.work import sent
 from lessons.minimal.configuration import (
     POLL_INTERVAL,
@@ -47,6 +48,7 @@ class RememberedProxy(FleetProxy):
 
     loads: ClassVar[dict[str, list[Config]]]  # What each proxy has loaded, in order.
     takes_machine_down: ClassVar[bool]
+    uncounted: ClassVar[list[str]]  # The proxies that went down before a sync.
 
     def apply(self, value: int) -> None:
         """Load ``value`` proxy rules."""
@@ -57,6 +59,8 @@ class RememberedProxy(FleetProxy):
         except MemoryError:
             self.consecutive_crashes = self.loads[self.name].count(config)
             if self.takes_machine_down:
+                if world_of(self).machine(self.name).disk.needs_sync:
+                    self.uncounted.append(self.name)
                 raise MachineDown from None
             raise
 
@@ -97,6 +101,7 @@ def random_faults(seed: int) -> Simulation:
         RememberedProxy,
         "Agent",
         loads=defaultdict(list),
+        uncounted=[],
         takes_machine_down=rng.random() < 0.3,
     )
     sim.add(names, proxy, server=SERVER)
@@ -110,6 +115,21 @@ def random_faults(seed: int) -> Simulation:
         restarts = Nemesis(("crash",), every=log_uniform(rng, 0.15, 1), duration=0.01)
         victim = rng.choice((SERVER, rng.choice(names)))
         sim.apply(restarts.plan(rng, [victim], rng.uniform(0, 3), FAULTS_END))
+    return sim
+
+
+def restarting_canary(seed: int) -> Simulation:
+    """A bad value takes down the only proxy, which also restarts during its trial."""
+    rng = Random(seed)
+    sim = Simulation(seed, invariants=(NoCrashLoop,))
+    sim.add(SERVER, WatchedServer, agents=("p1",))
+    records: dict[str, Any] = {"loads": defaultdict(list), "uncounted": []}
+    proxy = variant(RememberedProxy, "Agent", takes_machine_down=True, **records)
+    sim.add("p1", proxy, server=SERVER)
+    sim.add("alice", Editor)
+    sim.at(0.01).ask("alice", "edit", [240, 0.01])
+    for _ in range(4):
+        sim.at(rng.uniform(0, 3 * POLL_INTERVAL)).restart("p1")
     return sim
 
 
@@ -139,6 +159,13 @@ def NoLostUpdates(sim: Simulation) -> Iterator[str]:
                 f"{change.client.title()} read version {read}, and overwrote version "
                 f"{config.version} without having seen it"
             )
+
+
+@invariant("An attempt is counted durably before its value can crash the machine.")
+def AttemptsAreDurable(sim: Simulation) -> Iterator[str]:
+    """Otherwise, each crash would erase its own record, and repeat for ever."""
+    for name in cast(type[RememberedProxy], sim.kinds["p1"]).uncounted:
+        yield f"a bad value takes {name} down before its agent has synced the attempt"
 
 
 def calm_changes(seed: int) -> Simulation:
@@ -189,6 +216,9 @@ MINIMAL_SWEEP = Sweep(
     aimed=True,
     work=Changes("running"),
     asynchronous=True,
+)
+CANARY_SWEEP = Sweep(
+    restarting_canary, 7 * POLL_INTERVAL, AttemptsAreDurable, work=Changes("running")
 )
 CALM_SWEEP = Sweep(
     calm_changes, 1.0, (Converges, GoodValuesSpread, RolloutsEnd, StaticStability)

@@ -168,7 +168,7 @@ def WritesFollowTheRules(rng: Random) -> Iterator[str]:
         before = contents(tree)
         operation = "close" if rng.random() < 0.07 else rng.choice(WRITES)
         sequential = operation == "create" and rng.random() < 0.4
-        path = "/q" if sequential else rng.choice((*PATHS, highest or "/a"))
+        path = "/q" if sequential else rng.choice((*PATHS, highest or "/"))
         session = rng.choice(list(is_open)[-3:])
         command = Command(
             operation, path, f"v{number}", session, rng.random() < 0.4, sequential

@@ -9,6 +9,7 @@ from typing import Any
 from lessons.agreement.locks.study.minimal_invariants import LEASING, NoStaleWrites
 from lessons.check import invariant, log_uniform, with_mixin
 from lessons.check.observing import request_in_hand, visible_writes
+from lessons.check.sweeps.early_sends import last_messages
 from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.minimal.locks import (
     Document,
@@ -288,6 +289,17 @@ def ReadsMatchWrites(sim: Simulation) -> Iterator[str]:
             if read.value not in [op.args[0] if op else "" for op in visible]:
                 name = read.client.title()
                 yield f"{name} reads “{read.value}”, which is not the latest write"
+
+
+@invariant("Storage remembers the token of every request that it has accepted.")
+def FencesSurviveRestart(sim: Simulation) -> Iterator[str]:
+    """Otherwise, it would again accept the writes of an earlier holder."""
+    for sent, request, recovered in last_messages(sim):
+        if isinstance(sent.message, Document) and recovered["highest"] < request.token:
+            yield (
+                f"storage accepts token {request.token}, but restarts with "
+                f"{recovered['highest']} as its highest token"
+            )
 
 
 def acquires(sim: Simulation, name: str) -> bool:

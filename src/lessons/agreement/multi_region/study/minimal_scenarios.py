@@ -15,10 +15,14 @@ from lessons.agreement.multi_region.study.checks.invariants import (
 )
 from lessons.agreement.multi_region.study.datacenters import PLACES, globe, round_trip
 from lessons.check import invariant, log_uniform, with_mixin
+from lessons.check.sweeps.early_sends import last_messages
 from lessons.minimal.multi_region import (
     START,
     TIMEOUT,
+    Ack,
     Entry,
+    Fence,
+    Fenced,
     HistoryLost,
     LeaseServer,
     Log,
@@ -27,7 +31,9 @@ from lessons.minimal.multi_region import (
     RequestLease,
     Result,
     Session,
+    Ship,
     Write,
+    last,
 )
 from lessons.node import Client, TimedOut
 from lessons.sim import (
@@ -283,7 +289,7 @@ def busy_regions(seed: int, design: type[Region] = Region) -> Simulation:
     sim, servers = random_cluster(seed, design, size, rng.randrange(size), lease=1.5)
     kinds = ("crash", "pause", "partition", "one_way")
     faults = Nemesis(kinds, every=1, duration=log_uniform(rng, 0.3, 5))
-    sim.apply(faults.plan(rng, servers, 1.0, 9.0))
+    sim.apply(faults.plan(rng, servers, 0.0, 9.0))
     return sim
 
 
@@ -407,6 +413,24 @@ class EpochsNeverDecrease:
             if (region.name, region.epoch) not in self.granted:
                 self.highest[region.name] = region.epoch
         return None
+
+
+@invariant("A region keeps the epochs and entries that it has acknowledged.")
+def AcknowledgementsAreDurable(sim: Simulation) -> Iterator[str]:
+    """A failover quorum may contain only one of the regions that have a write."""
+    for sent, request, recovered in last_messages(sim):
+        match request, sent.message:
+            case Fence(epoch=epoch), Fenced() if recovered["epoch"] < epoch:
+                lost = f"epoch {epoch}"
+            case Ship(log=log), Ack() if last(recovered["log"]) < last(log):
+                lost = f"entry {log[-1].index}"
+            case Write(), Result(entry=Entry() as entry) if (
+                last(recovered["log"]) < entry.position
+            ):
+                lost = entry.value
+            case _:
+                continue
+        yield f"{sent.node} acknowledges {lost}, but restarts without it"
 
 
 def rival_takeovers(seed: int, design: type[Region] = Region) -> Simulation:

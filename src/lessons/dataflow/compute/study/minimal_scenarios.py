@@ -216,7 +216,7 @@ def random_faults(seed: int, design: type[Master] = Master) -> Simulation:
     network = Link(Uniform(0.001, 0.1), loss=0.02, duplicate=0.05)
     sim = job(design, (0.5, 1, 3), maps=3, speculation=True, seed=seed, network=network)
     nemesis = Nemesis(("crash", "pause"), every=1.5, duration=2.0)
-    sim.apply(nemesis.plan(sim.world.rng_for("faults"), ("w1", "w2", "w3"), 0.3, 6.0))
+    sim.apply(nemesis.plan(sim.world.rng_for("faults"), ("w1", "w2", "w3"), 0.0, 6.0))
     return sim
 
 

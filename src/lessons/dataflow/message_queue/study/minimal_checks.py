@@ -8,8 +8,9 @@ from random import Random
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
 
-from lessons.check import Delivers, Sweep, invariant, variant
+from lessons.check import Delivers, Sweep, input_sweep, invariant, variant
 from lessons.check.observing import request_in_hand
+from lessons.check.scripted_peers import Scripted
 from lessons.check.sweeps.phases import plan_phases
 from lessons.dataflow.message_queue.study.checks.log_invariants import LOG_INVARIANTS
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
@@ -21,7 +22,15 @@ from lessons.dataflow.message_queue.study.minimal_scenarios import (
     WatchedProducer,
     broker_names,
 )
-from lessons.minimal.message_queue import CONTROLLER, Ack, Produce, Record
+from lessons.minimal.message_queue import (
+    CONTROLLER,
+    Ack,
+    Broker,
+    PartitionState,
+    Produce,
+    Record,
+    ReplicaFetch,
+)
 from lessons.sim import DiskModel, Link, Simulation, State, Uniform
 
 Log = tuple[Record, ...]
@@ -146,6 +155,25 @@ def failing_brokers(seed: int) -> Simulation:
     return sim
 
 
+@invariant("A fetch from an earlier epoch commits nothing.")
+def StaleFetchesAreIgnored(rng: Random) -> Iterator[str]:
+    """The follower may since have truncated its log, under another leader."""
+    run = Scripted(Broker, ("alice", "b2", CONTROLLER), "b1")
+    first = rng.randint(1, 5)
+    count = rng.randint(1, 3)
+    run.node.adopt(PartitionState(first, "b1", ("b1", "b2")))
+    for number in range(count):
+        run.send(Produce(Record(ascii_lowercase[number], "alice", number)))
+    run.node.adopt(PartitionState(first + 2, "b1", ("b1", "b2")))
+    run.send(ReplicaFetch(first, rng.randint(1, count), first), "b2")
+    if run.node.high_watermark:
+        yield (
+            f"the leader of epoch {first + 2} commits a record, although its follower "
+            f"last reported having it in epoch {first}"
+        )
+
+
+FETCH_SWEEP = input_sweep(StaleFetchesAreIgnored)
 PHASES_SWEEP = Sweep(
     failing_brokers,
     FAULTS_END + 0.4,

@@ -231,7 +231,7 @@ def random_faults(seed: int, design: Design = Broker) -> Simulation:
     outage = log_uniform(rng, 0.3, 1.2)
     nemesis = Nemesis(("crash", "pause", "partition"), every=0.3, duration=outage)
     servers = (*broker_names(replicas), CONTROLLER)
-    sim.apply(nemesis.plan(sim.world.rng_for("faults"), servers, 0.1, 1.5))
+    sim.apply(nemesis.plan(sim.world.rng_for("faults"), servers, 0.0, 1.5))
     return sim
 
 
@@ -240,7 +240,7 @@ def crashing_consumer(seed: int) -> Simulation:
     network = Link(Uniform(0.001, 0.02), loss=0.02, duplicate=0.02)
     sim = cluster(seed, replicas=1, network=network, records=5)
     nemesis = Nemesis(("crash", "pause"), every=0.4, duration=0.1)
-    sim.apply(nemesis.plan(sim.world.rng_for("faults"), ("carol",), 0.1, 1.5))
+    sim.apply(nemesis.plan(sim.world.rng_for("faults"), ("carol",), 0.0, 1.5))
     return sim
 
 

@@ -4,7 +4,6 @@ from __future__ import annotations
 
 from collections import Counter
 from collections.abc import Iterator
-from itertools import product
 from random import Random
 
 from lessons.check import Changes, Sweep, invariant, log_uniform
@@ -71,6 +70,35 @@ def long_stalls(seed: int) -> Simulation:
     workers = [name for name in sim.kinds if name.startswith("w")]
     nemesis = Nemesis(("pause",), every=1.5, duration=log_uniform(rng, 1.5, 8.0))
     sim.apply(nemesis.plan(rng, workers, 0.0, 12.0))
+    return sim
+
+
+def stale_reports(seed: int) -> Simulation:
+    """Workers compete for a few identical tasks, and often outlast their leases."""
+    rng = Random(seed)
+    sim = Simulation(seed, network=Link(Constant(0.01)), invariants=INVARIANTS)
+    lease = rng.uniform(1.5, 3.0)
+    base = log_uniform(rng, 0.02, 1.0)
+    sim.add(STORE, WatchedServer, lease=lease, max_attempts=6, base=base, cap=2 * base)
+    sim.add(SHOP, Shop)
+    sim.add(MAIL_SERVICE, Inbox)
+    for name in ("w1", "w2", "w3"):
+        sim.add(
+            name,
+            InvoiceWorker,
+            duration=lease * rng.uniform(0.5, 1.5),
+            failure_rate=rng.choice((0.0, 0.8, 0.8)),
+            extends=True,
+            stable_key=True,
+            lease=lease,
+        )
+    for number in range(rng.randint(1, 2)):
+        sim.at(0.1).ask(SHOP, "schedule", [f"reminder#{number}", rng.uniform(-1, 0.3)])
+    time = 1.2
+    for name in ("w1", rng.choice(("w2", "w3"))):  # The first claim is usually w1's.
+        sim.at(time).pause(name)
+        sim.at(time := time + lease + rng.uniform(0.5, 2.0)).resume(name)
+    sim.at(rng.uniform(3, 10)).replay_messages(rng.randint(1, 30))
     return sim
 
 
@@ -159,10 +187,17 @@ def NeverClaimedEarly(sim: Simulation) -> Iterator[str]:
 @invariant("The inbox has each completed task's invoice, and no invoice twice.")
 def EffectsHappenOnce(sim: Simulation) -> Iterator[str]:
     """A dead task may or may not have had its effect."""
-    for inbox, card in product(sim.state.watching("got"), latest_cards(sim)):
-        copies = inbox.got.count(card.id)
-        if copies > 1 or (card.state == "done" and not copies):
-            yield f"{card.id} is {card.state}, and the inbox has {copies} copies of it"
+    tasks = (each.message.task for each in sent(sim, Enqueue))
+    texts = {task.id: task.payload for task in tasks}
+    cards = latest_cards(sim)
+    for inbox in sim.state.watching("got"):
+        for text in dict.fromkeys(texts.values()):
+            same = [card for card in cards if texts.get(card.id) == text]
+            copies = inbox.got.count(text)
+            if same and not sum(c.state == "done" for c in same) <= copies <= len(same):
+                states = ", ".join(f"{card.id} is {card.state}" for card in same)
+                found = "1 copy" if copies == 1 else f"{copies} copies"
+                yield f"{states}, and the inbox has {found} of the invoice"
 
 
 CHECKS = (
@@ -182,4 +217,5 @@ MINIMAL_SWEEP = Sweep(
     asynchronous=True,
 )
 STALL_SWEEP = Sweep(long_stalls, 12.5, CHECKS, aimed=True, work=Changes("accepted"))
+STALE_SWEEP = Sweep(stale_reports, 11.5, CHECKS, work=Changes("accepted"))
 CALM_SWEEP = Sweep(calm, 4.0, (*CHECKS, LeasesAreExtended), work=Changes("got"))

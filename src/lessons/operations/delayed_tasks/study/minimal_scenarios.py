@@ -88,7 +88,8 @@ class Shop(Client):
 
     async def ask_schedule(self, invoice: str = "invoice-8", delay: float = 1) -> None:
         """Schedule an invoice to be sent after "delay" seconds."""
-        request = Enqueue(Task(invoice, invoice, due=self.now + delay))
+        text, _, _ = invoice.partition("#")  # "a#1" and "a#2" have the same text.
+        request = Enqueue(Task(invoice, text, due=self.now + delay))
         while invoice not in self.accepted:
             try:
                 await self.call(STORE, request, timeout=0.5)

@@ -171,6 +171,14 @@ def unreliable_link(seed: int) -> Simulation:
     return sim
 
 
+def only_readings(seed: int) -> Simulation:
+    """Send readings without faults, for an adversary that adds its own."""
+    sim = unreliable_link(seed)
+    sim.replan(())
+    sim.at(3.0).replay_messages(10)
+    return sim
+
+
 def AllReadingsDelivered(sim: Simulation) -> str | None:
     """Once the network heals, every queued reading is delivered."""
     check = partial(invariants.AllReadingsDelivered, sim)

@@ -148,3 +148,17 @@ MINIMAL_SWEEP = Sweep(
 CALM_SWEEP = Sweep(
     without_faults, CHANGES_END + 60, (*CHECKS, NoDuplicateNotifications)
 )
+
+
+@invariant("Pushes with different alerts have different numbers, even after a crash.")
+def PushesAreDistinct(sim: Simulation) -> Iterator[str]:
+    """The notifier would discard the later one as a duplicate."""
+    first: dict[int, Push] = {}
+    for push in (event.message for event in sent(sim, Push)):
+        if first.setdefault(push.number, push).firing != push.firing:
+            yield f"two pushes with different alerts have the number {push.number}"
+
+
+SYNC_SWEEP = Sweep(
+    with_faults, CHANGES_END + 60, (*CHECKS, PushesAreDistinct)
+).crashing_before_sync("monitor", "notifier")

@@ -42,7 +42,7 @@ def random_faults(seed: int, design: type[Scheduler] = Scheduler) -> Simulation:
         sim.at(rng.uniform(0.0, 2.0)).ask(rng.choice(("alice", "bob")), "submit", task)
     workers = [f"w{number + 1}" for number in range(len(sizes))]
     nemesis = Nemesis(("crash", "pause", "partition"), 0.7, log_uniform(rng, 0.1, 4.0))
-    sim.apply(nemesis.plan(rng, workers, 0.2, 3.5))
+    sim.apply(nemesis.plan(rng, workers, 0.0, 3.5))
     sim.at(rng.uniform(1.0, 3.5)).replay_messages(rng.randint(1, 20))
     if len(workers) > 1 and rng.random() < 0.4:
         sim.at(3.6).crash(rng.choice(workers))

@@ -8,9 +8,10 @@ from itertools import combinations
 from random import Random
 
 from lessons.check import Sweep, invariant, log_uniform
+from lessons.check.sweeps.early_sends import last_messages
 from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.work import sent
-from lessons.minimal.workflow import Ack, Append, Event, Flow, History, Worker
+from lessons.minimal.workflow import Ack, Append, Event, Flow, History, Task, Worker
 from lessons.node import Client, Node, TimedOut, message
 from lessons.operations.workflow.study.checks.invariants import (
     FinalStateIsPermanent,
@@ -152,6 +153,22 @@ def ChargedOnce(sim: Simulation) -> Iterator[str]:
             yield f"one payment has the keys {one.key} and {other.key}"
 
 
+@invariant("An event that a worker has been shown survives a crash of the service.")
+def HistoriesAreDurable(sim: Simulation) -> Iterator[str]:
+    """Compare each task with the history that the service recovers."""
+    for event, _, recovered in last_messages(sim):
+        if isinstance(task := event.message, Task):
+            kept = recovered["histories"].get(task.workflow_id, ())
+            if len(kept) < len(task.history):
+                yield (
+                    f"{event.to} is shown {len(task.history)} events of "
+                    f"{task.workflow_id}, but the service restarts with {len(kept)}"
+                )
+
+
+SYNC_SWEEP = Sweep(
+    many_orders, FAULTS_END + 0.1, (HistoriesAreDurable, WorkflowsComplete, ChargedOnce)
+).crashing_before_sync("service")
 ORDERS_SWEEP = Sweep(
     many_orders,
     FAULTS_END + 0.1,

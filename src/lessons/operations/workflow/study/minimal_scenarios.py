@@ -227,7 +227,7 @@ def busy_shop(seed: int, design: type[Node] = ShopWorker) -> Simulation:
     sim = shop(design, workers=WORKERS, seed=seed, network=network)
     rng = sim.world.rng_for("faults")
     nemesis = Nemesis(("crash", "pause", "partition"), 0.5, log_uniform(rng, 0.05, 3.0))
-    sim.apply(nemesis.plan(rng, ("service", "bank", *WORKERS), 0.1, FAULTS_END))
+    sim.apply(nemesis.plan(rng, ("service", "bank", *WORKERS), 0.0, FAULTS_END))
     return sim
 
 

@@ -122,6 +122,32 @@ def distinct_replicas(rng: Random, build: Build = MinimalPlacement) -> Iterator[
         yield f"with {weights(placement)}, {found}"
 
 
+@invariant("Nodes with fractional weights own at most twice their fair share.")
+def weighted(rng: Random) -> Iterator[str]:
+    """Add up the loads of the small nodes, because each alone is too noisy."""
+    small = [Member(f"n{n}", rng.randint(1, 4) / 10) for n in rng.sample(range(999), 4)]
+    large = Member("large", rng.randint(25, 45) / 10)
+    vnodes = rng.randint(100, 300)
+    placement = MinimalPlacement([*small, large], vnodes)
+    weight = sum(member.weight for member in small)
+    fair = round(len(KEYS) * weight / (weight + large.weight))
+    load = sum(placement.owner(key) != large.name for key in KEYS)
+    if load > 2 * fair:
+        yield (
+            f"with {weights(placement)}, the small nodes own {load} of {len(KEYS)} "
+            f"keys, but their fair share is {fair}"
+        )
+
+
+@invariant("Every node can hold a replica, however few tokens its weight is worth.")
+def every_node_placed(rng: Random) -> Iterator[str]:
+    """Use so few virtual nodes that rounding matters."""
+    members = [Member(name, rng.choice((0.01, 0.5, 1, 1.5))) for name in "ABC"]
+    placement = MinimalPlacement(members, vnodes := rng.randint(1, 4))
+    if missing := set("ABC") - {token.node for token in placement.ring.tokens}:
+        yield f"with {weights(placement)} and {vnodes=}, {min(missing)} has no token"
+
+
 def violations(build: Build, seed: int) -> list[str]:
     """Check the four core properties on a random cluster, and describe any failures."""
     return [found for check in PROPERTIES for found in check(Random(seed), build)]
@@ -129,3 +155,4 @@ def violations(build: Build, seed: int) -> list[str]:
 
 PROPERTIES = (deterministic, monotone, balanced, distinct_replicas)
 CLUSTER_SWEEP = input_sweep(*PROPERTIES)
+WEIGHT_SWEEP = input_sweep(weighted, every_node_placed)

@@ -9,11 +9,20 @@ from itertools import cycle, permutations
 from random import Random
 from string import ascii_lowercase
 
-from lessons.check import Delivers, Sweep, invariant
+from lessons.check import Delivers, Sweep, input_sweep, invariant
 from lessons.check.observing import visible_writes
+from lessons.check.scripted_peers import Scripted
 from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.phases import plan_phases
-from lessons.minimal.file_system import Chunk, FileClient
+from lessons.minimal.file_system import (
+    Ack,
+    CatchUp,
+    Chunk,
+    ChunkServer,
+    Fetch,
+    FileClient,
+    Replica,
+)
 from lessons.node import message
 from lessons.sim import (
     DiskModel,
@@ -230,6 +239,33 @@ def OperationsComplete(sim: Simulation) -> list[str]:
     return waiting()
 
 
+@invariant("Catching up never takes a replica back, and is acknowledged once durable.")
+def CatchUpMovesForward(rng: Random) -> Iterator[str]:
+    """Delayed messages can bring any earlier state of the source."""
+    disk = DiskModel(sync=0.01)
+    run = Scripted(ChunkServer, ("master", "c2"), "c1", disk)
+    ours = Replica(2, 2, b"ours")
+    theirs = Replica(rng.randint(1, 2), rng.choice((1, 3)), b"theirs")
+    run.node.after(0.0, run.node.save, 1, ours)
+    run.wait(3 * disk.sync)
+    run.send(CatchUp(1, "c2"), "master")
+    if not run.received("c2", Fetch):
+        return
+    run.answer("c2", Fetch, theirs)
+    run.wait(rng.choice((0.0, 3 * disk.sync)))
+    run.cut_power()
+    kept = run.node.load(1)
+    is_ahead = theirs.version == ours.version and theirs.serial > ours.serial
+    if kept.version < ours.version or kept.serial < ours.serial:
+        yield (
+            f"a late copy takes a replica from version {ours.version}, serial number "
+            f"{ours.serial} to version {kept.version}, serial number {kept.serial}"
+        )
+    elif is_ahead and run.received("master", Ack) and kept.serial < theirs.serial:
+        yield f"a replica acknowledges mutation {theirs.serial}, but a crash loses it"
+
+
+CATCH_UP_SWEEP = input_sweep(CatchUpMovesForward)
 RACE_SWEEP = Sweep(race, 1.5, (AcknowledgedWritesSurvive, OperationsComplete))
 LOSS_SWEEP = Sweep(
     lossy_pipeline, PHASES_END + 0.2, (AcknowledgedWritesSurvive, OperationsComplete)

@@ -262,7 +262,7 @@ def busy_store(seed: int, design: str | type = "correct") -> Simulation:
     nemesis = Nemesis(
         ("crash", "pause", "partition"), 0.25, log_uniform(rng, 0.01, 0.6)
     )
-    sim.apply(nemesis.plan(rng, tuple(sim.kinds), 0.1, 0.95))
+    sim.apply(nemesis.plan(rng, tuple(sim.kinds), 0.0, 0.95))
     sim.at(1.0).ask("bob", "get")
     return sim
 

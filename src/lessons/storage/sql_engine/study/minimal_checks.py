@@ -224,6 +224,16 @@ def MatchesDefinition(rng: Random) -> Iterator[str]:
             yield f"{case}, the result is [{sql_values(rows)}] instead of [{expected}]"
 
 
+@invariant("A conjunct that is just NULL keeps no rows, even in an optimized plan.")
+def UnknownKeepsNothing(rng: Random) -> Iterator[str]:
+    """Cover the only well-typed predicate that has no operator."""
+    for case in random_cases(rng, minimal.RULES):
+        parts = rng.sample(["NULL", f"({case.query.predicate})"], 2)
+        query = Query(case.query.source, rng.choice(("NULL", " AND ".join(parts))))
+        if rows := case.db.run(query.text).rows:
+            yield f"{case._replace(query=query)}, the result is [{sql_values(rows)}]"
+
+
 def count_minimal_violations(rules: Rules, seeds: int) -> tuple[int, int]:
     """Run five random queries for each seed.
 
@@ -238,6 +248,7 @@ def count_minimal_violations(rules: Rules, seeds: int) -> tuple[int, int]:
     return changed, unpartitioned
 
 
+NULL_SWEEP = input_sweep(UnknownKeepsNothing)
 QUERY_SWEEP = input_sweep(
     OptimizerPreservesResults, TernaryPartitioning, MatchesDefinition
 )

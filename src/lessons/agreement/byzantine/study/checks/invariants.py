@@ -102,6 +102,17 @@ def statements(sim: Simulation) -> dict[Signed, float]:
     return first
 
 
+@invariant("A correct replica never returns to a view that it has left.")
+def ViewsOnlyAdvance(sim: Simulation) -> Iterator[str]:
+    """It would have forgotten its votes in that view, and could contradict them."""
+    for change in sim.trace.only(Changed):
+        before, after = change.before, change.after
+        if "view" in before and after["view"] < before["view"]:
+            yield f"{change.node} returns from view {before['view']} to {after['view']}"
+        elif before.get("active") and "view" not in after:
+            yield f"{change.node} leaves its view, and waits for the same one to begin"
+
+
 @invariant("A correct replica votes once per view and slot, and reports its Commits.")
 def VotesAreBinding(sim: Simulation) -> Iterator[str]:
     """Check two premises of Theorem 4. A random run rarely exploits a broken one."""

@@ -2,7 +2,7 @@
 
 from collections.abc import Mapping
 from dataclasses import replace
-from itertools import cycle, permutations
+from itertools import cycle, permutations, product
 from random import Random
 from typing import cast
 
@@ -14,6 +14,7 @@ from lessons.agreement.byzantine.study.checks.invariants import (
     CommitsAreSafe,
     LedgersMatchReceipts,
     Progress,
+    ViewsOnlyAdvance,
     VotesAreBinding,
     VotesFollowNewView,
 )
@@ -318,10 +319,28 @@ def PrimaryBeginsView(rng: Random) -> str | None:
     forger, victim = rng.sample(backups, 2)
     reports = tuple(Keys(name).sign(ViewChange(view, ())) for name in backups)
     node = sim.node(forger)
-    node.after(0.0, node.send, victim, Keys(forger).sign(NewView(view, reports, ())))
+    offer = Keys(forger).sign(NewView(view, reports, ()))
+    for signer in (forger, primary):
+        node.after(0.0, node.send, victim, replace(offer, signer=signer))
     sim.run(0.025)
     if sim.state[victim].view == view and sim.state[victim].active:
         return f"{victim} begins view {view} on the word of {forger}, a backup"
+    return None
+
+
+def ReplaysDoNotBlockViews(rng: Random) -> str | None:
+    """A replica joins the others' view, even if their old reports are replayed."""
+    sim = cluster()
+    sim.run(0.01)
+    old, view = sorted(rng.sample(range(1, 9), 2))
+    victim, *others = rng.sample(names(4), 4)
+    node = sim.node(others[0])
+    for step, (name, number) in enumerate(product(others, (view, old))):
+        report = Keys(name).sign(ViewChange(number, ()))
+        node.after(step / 1000, node.send, victim, report)
+    sim.run(0.029)
+    if (reached := sim.state[victim].view) < view:
+        return f"{victim} stays in view {reached} after three reports for view {view}"
     return None
 
 
@@ -371,7 +390,7 @@ def CertificatesMatch(rng: Random) -> str | None:
     return None
 
 
-PREMISES = (VotesAreBinding, CommitsAreSafe, VotesFollowNewView)
+PREMISES = (VotesAreBinding, CommitsAreSafe, VotesFollowNewView, ViewsOnlyAdvance)
 SWEEPS = {
     "minimal": Sweep(slow_network, 120.0, (*PREMISES, Progress), asynchronous=True),
     "ledger": Sweep(
@@ -389,7 +408,7 @@ SWEEPS = {
     "camps": Sweep(two_camps, until=0.1, work=Changes("received")),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
     "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
-    "offers": input_sweep(PrimaryBeginsView, CertificatesMatch),
+    "offers": input_sweep(PrimaryBeginsView, CertificatesMatch, ReplaysDoNotBlockViews),
 }
 LISTING_SWEEPS = {
     "camps": 10,

@@ -201,5 +201,7 @@ SWEEPS = {
         work=Changes("received"),
     ),
     "calm": minimal_checks.CALM_SWEEP,
+    "canary": minimal_checks.CANARY_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 60, "calm": 5}
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("*")
+LISTING_SWEEPS = {"minimal": 60, "calm": 5, "canary": 6, "minimal_syncs": 4}

@@ -142,10 +142,12 @@ SWEEPS = {
     "minimal_updates": minimal_checks.UPDATE_SWEEP,
     "minimal_tree": minimal_checks.TREE_SWEEP,
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_browsing"].crashing_before_sync("n1")
 LISTING_SWEEPS = {
     "minimal": 15,
     "minimal_election": 25,
     "minimal_browsing": 20,
     "minimal_updates": 5,
     "minimal_tree": 60,
+    "minimal_syncs": 3,
 }

@@ -196,4 +196,10 @@ SWEEPS = {
         work=Changes("report"),
     ),
 }
-LISTING_SWEEPS = {"minimal_steps": 130, "minimal": 30}
+SWEEPS["minimal_syncs"] = Sweep(
+    minimal_scenarios.random_steps,
+    5.0,
+    (minimal_scenarios.ReadsMatchWrites, minimal_scenarios.FencesSurviveRestart),
+    work=Succeeds("acquire"),
+).crashing_before_sync("lock", "storage")
+LISTING_SWEEPS = {"minimal_steps": 130, "minimal": 30, "minimal_syncs": 8}

@@ -273,4 +273,16 @@ SWEEPS = {
     ),
     "takeovers": Sweep(minimal_scenarios.rival_takeovers, 4.0, work=Changes("epoch")),
 }
-LISTING_SWEEPS = {"minimal": 12, "failovers": 18, "wrong_clocks": 15, "takeovers": 8}
+SWEEPS["minimal_syncs"] = Sweep(
+    minimal_scenarios.failovers,
+    5.0,
+    minimal_scenarios.AcknowledgementsAreDurable,
+    work=Succeeds("write"),
+).crashing_before_sync("*")
+LISTING_SWEEPS = {
+    "minimal": 12,
+    "failovers": 18,
+    "wrong_clocks": 15,
+    "takeovers": 8,
+    "minimal_syncs": 6,
+}

@@ -343,4 +343,5 @@ SWEEPS = {
     "multi_paxos": Sweep(busy_log, until=8.0, final_checks=AllDelivered, aimed=True),
     "ben_or": Sweep(coin_flips, until=20.0, final_checks=Termination),
 }
-LISTING_SWEEPS = {"minimal_quorums": 130, "minimal": 15}
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_quorums"].crashing_before_sync("a?", "p?")
+LISTING_SWEEPS = {"minimal_quorums": 130, "minimal": 15, "minimal_syncs": 12}

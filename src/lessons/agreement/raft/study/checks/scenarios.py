@@ -38,6 +38,7 @@ from lessons.agreement.raft.study.checks.workload import (
     Reader,
     SequentialWriter,
 )
+from lessons.agreement.raft.study.minimal_checks import SYNC_SWEEP
 from lessons.agreement.raft.study.minimal_scenarios import MINIMAL_SWEEP, RIVALS_SWEEP
 from lessons.check import Changes, Sweep, invariant
 from lessons.sim import (
@@ -409,6 +410,7 @@ SWEEPS = {
 } | {
     "minimal": MINIMAL_SWEEP,
     "minimal_rivals": RIVALS_SWEEP,
+    "minimal_syncs": SYNC_SWEEP,
     "changes": Sweep(constant_changes, 2.8, work=Changes("voters")),
 }
-LISTING_SWEEPS = {"minimal": 6, "minimal_rivals": 90}
+LISTING_SWEEPS = {"minimal": 6, "minimal_rivals": 90, "minimal_syncs": 10}

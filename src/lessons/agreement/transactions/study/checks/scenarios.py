@@ -260,4 +260,12 @@ SWEEPS = {
     "minimal_unstable": Sweep(restarting_coordinator, 5.5, MINIMAL_CHECKS, aimed=True),
     "minimal_steps": Sweep(interrupted_transfers, 1.5, MINIMAL_CHECKS),
 }
-LISTING_SWEEPS = {"minimal_steps": 80, "minimal": 20, "minimal_unstable": 5}
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("bank?")
+SWEEPS["minimal_commits"] = SWEEPS["minimal_steps"].crashing_before_sync("coordinator")
+LISTING_SWEEPS = {
+    "minimal_steps": 80,
+    "minimal": 20,
+    "minimal_unstable": 5,
+    "minimal_syncs": 7,
+    "minimal_commits": 4,
+}

@@ -30,7 +30,10 @@ from lessons.dataflow.message_queue.study.checks.workload import (
     Reader,
     Writer,
 )
-from lessons.dataflow.message_queue.study.minimal_checks import PHASES_SWEEP
+from lessons.dataflow.message_queue.study.minimal_checks import (
+    FETCH_SWEEP,
+    PHASES_SWEEP,
+)
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
     AtLeastOnce,
     RecordsAreDelivered,
@@ -236,6 +239,7 @@ SWEEPS = {
         asynchronous=True,
     ),
     "minimal_phases": PHASES_SWEEP,
+    "minimal_fetches": FETCH_SWEEP,
     "minimal_races": Sweep(race, 1.8, (AtLeastOnce, SurvivesAnotherCrash)),
     "two_replicas": Sweep(
         two_replicas,
@@ -248,9 +252,14 @@ SWEEPS = {
         crashing_consumer, 3.0, (AtLeastOnce, RecordsAreDelivered), aimed=True
     ),
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_phases"].crashing_before_sync(
+    "b?", "controller"
+)
 LISTING_SWEEPS = {
     "minimal_races": 9,
     "minimal_phases": 80,
     "minimal": 12,
     "consumer": 8,
+    "minimal_syncs": 8,
+    "minimal_fetches": 3,
 }

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Coroutine, Mapping, Sequence
+from collections.abc import Coroutine, Iterator, Mapping, Sequence
 from dataclasses import replace
 from functools import partial
 from random import Random
@@ -12,7 +12,7 @@ from lessons.agreement.configuration import ConfigServer
 from lessons.agreement.locks import LockServer
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Sweep, variant
+from lessons.check import Sweep, invariant, variant
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.stream_processing import (
     END_OF_TIME,
@@ -51,8 +51,10 @@ from lessons.dataflow.stream_processing.study.view import (
     worker_with,
 )
 from lessons.dataflow.stream_processing.topology import Library
+from lessons.minimal.stream_processing import Restore
 from lessons.node import Node
 from lessons.sim import Constant, DiskModel, Exponential, Link, Nemesis, Simulation
+from lessons.trace import Sent, Started
 
 T = TypeVar("T")
 WORKERS = ("w1", "w2")
@@ -280,6 +282,20 @@ def resubmitted(seed: int) -> Simulation:
     return sim
 
 
+@invariant("The sink never begins the same epoch twice, even after a crash.")
+def EpochsAreNotReused(sim: Simulation) -> Iterator[str]:
+    """A task could not tell the records of the two attempts apart."""
+    starts: dict[str, int] = {}
+    begun: dict[int, int] = {}
+    for event in sim.trace:
+        match event:
+            case Started():
+                starts[event.node] = event.index
+            case Sent(message=Restore(epoch=epoch)):
+                if begun.setdefault(epoch, starts[event.node]) != starts[event.node]:
+                    yield f"the sink restarts, and begins epoch {epoch} again"
+
+
 SWEEPS = {
     "clicks": Sweep(
         partial(trial, version=ChunkingTask),
@@ -295,4 +311,7 @@ SWEEPS = {
     "resubmitted": Sweep(resubmitted, TRIAL, AllResultsArrive),
     "idle_phone": Sweep(random_silence, 4.5, WindowsClose),
 }
-LISTING_SWEEPS = {"minimal": 60}
+SWEEPS["minimal_syncs"] = replace(
+    SWEEPS["minimal"], final_checks=(EpochsAreNotReused, *SWEEPS["minimal"].checks)
+).crashing_before_sync("*")
+LISTING_SWEEPS = {"minimal": 60, "minimal_syncs": 3}

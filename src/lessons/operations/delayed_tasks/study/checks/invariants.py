@@ -99,7 +99,9 @@ class AtMostOneLease(CardInvariant):
 
     def violation(self, card: Card, before: Card) -> str | None:
         ended = before.state != "leased" or card.errors != before.errors
-        if card.attempts > before.attempts and not ended:
+        # One step may end a lease and grant the next. Allow 1 ms for rounding.
+        expired = card.due - card.lease >= before.due - 1
+        if card.attempts > before.attempts and not (ended or expired):
             return f"{card.id} was claimed again during a lease until {before.due} ms"
         return None
 

@@ -140,5 +140,13 @@ SWEEPS = {
         dying_workers, TRIAL + 20.0, ExpiredLeaseIsReleased, work=Changes("accepted")
     ),
     "calm": minimal_checks.CALM_SWEEP,
+    "stale_reports": minimal_checks.STALE_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 70, "stalls": 40, "calm": 15}
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("store", "mail")
+LISTING_SWEEPS = {
+    "minimal": 70,
+    "stalls": 25,
+    "calm": 15,
+    "stale_reports": 20,
+    "minimal_syncs": 4,
+}

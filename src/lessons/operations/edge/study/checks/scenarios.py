@@ -148,4 +148,7 @@ SWEEPS = {
     "webhooks": WEBHOOK_SWEEP,
     "inputs": INPUT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 170}
+SWEEPS["minimal_syncs"] = Sweep(
+    minimal_scenarios.only_readings, 4.1, minimal_scenarios.AllReadingsDelivered
+).crashing_before_sync("cloud")
+LISTING_SWEEPS = {"minimal": 170, "minimal_syncs": 8}

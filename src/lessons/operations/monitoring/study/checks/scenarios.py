@@ -239,5 +239,6 @@ SWEEPS = {
         aimed=True,
     ),
     "minimal_calm": minimal_checks.CALM_SWEEP,
+    "minimal_syncs": minimal_checks.SYNC_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 60, "minimal_calm": 20}
+LISTING_SWEEPS = {"minimal": 60, "minimal_calm": 20, "minimal_syncs": 6}

@@ -264,5 +264,6 @@ SWEEPS = {
     ),
     "inputs": input_sweep(only_the_same_code_replays),
     "orders": minimal_checks.ORDERS_SWEEP,
+    "minimal_syncs": minimal_checks.SYNC_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 30, "deployment": 20, "orders": 40}
+LISTING_SWEEPS = {"minimal": 30, "deployment": 20, "orders": 40, "minimal_syncs": 5}

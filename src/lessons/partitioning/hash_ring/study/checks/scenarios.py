@@ -171,5 +171,6 @@ def cache_run(
 SWEEPS = {
     "minimal": minimal_checks.CLUSTER_SWEEP,
     "minimal_tokens": small_rings.TOKEN_SWEEP,
+    "minimal_weights": minimal_checks.WEIGHT_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 50, "minimal_tokens": 500}
+LISTING_SWEEPS = {"minimal": 50, "minimal_tokens": 500, "minimal_weights": 10}

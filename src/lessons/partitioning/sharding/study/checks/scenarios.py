@@ -39,6 +39,7 @@ from lessons.sim import (
     Nemesis,
     Network,
     Simulation,
+    Uniform,
 )
 
 SERVERS = ("s1", "s2", "s3", "s4")
@@ -141,6 +142,33 @@ MINIMAL_CHECKS = (
     progress.EveryMigrationFinishes,
     progress.NewRequestsAreAnswered,
 )
+
+
+def rival_writes(seed: int) -> Simulation:
+    """In each move, two writes race. Reads follow before and after the cutover."""
+    sim = minimal_scenarios.cluster(seed)
+    sim.set_invariants([minimal_scenarios.NoLostWrites])
+    sim.at(0.0).set_link(latency=Uniform(0.001, 0.02))
+    for start, (source, target) in enumerate((("s1", "s2"), ("s2", "s1")) * 2):
+        sim.at(start).cut(source, "config")
+        sim.at(start).ask("operator", "move", [target])
+        for name in ("alice", "bob"):
+            sim.at(start + 0.2).ask(name, "write", [f"{name} {start}"])
+            sim.at(start + 0.85).ask(name, "read")
+        sim.at(start + 0.35).ask("bob", "read")
+        sim.at(start + 0.45).heal()
+    return sim
+
+
+def quiet_move(seed: int) -> Simulation:
+    """Alice keeps her old map during a move, so she tells no server about it."""
+    sim = minimal_scenarios.cluster(seed)
+    sim.at(0.01).ask("alice", "write", ["milk"])
+    sim.at(0.1).ask("operator", "move", ["s2"])
+    sim.at(Random(seed).uniform(0.2, 0.5)).ask("alice", "read")
+    return sim
+
+
 SWEEPS = {
     "shop": Sweep(
         shop,
@@ -175,10 +203,14 @@ SWEEPS = {
     ),
     "minimal_returns": Sweep(minimal_scenarios.interrupted_moves, 2.1, MINIMAL_CHECKS),
     "minimal_hot": Sweep(minimal_scenarios.hot_cart, 1.2, Linearizable),
+    "minimal_rivals": Sweep(rival_writes, 4.0, Linearizable),
     "minimal_power": Sweep(minimal_scenarios.power_cuts, 10.0, Linearizable),
     "minimal_stalls": Sweep(minimal_scenarios.stalled_move, 31.0, MINIMAL_CHECKS),
     "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
 }
+SWEEPS["minimal_syncs"] = Sweep(quiet_move, 1.0, MINIMAL_CHECKS).crashing_before_sync(
+    "s?", "config"
+)
 LISTING_SWEEPS = {
     "minimal_inputs": 10,
     "minimal_returns": 8,
@@ -188,6 +220,8 @@ LISTING_SWEEPS = {
     "minimal_stalls": 12,
     "minimal_hot": 20,
     "minimal_power": 24,
+    "minimal_rivals": 5,
+    "minimal_syncs": 5,
 }
 
 

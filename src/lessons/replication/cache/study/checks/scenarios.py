@@ -169,6 +169,7 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "local_writes": Sweep(local_writes, 3.0, work=Changes("completed")),
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("*")
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
 LISTING_SWEEPS = {
     "minimal_races": 60,
@@ -177,4 +178,5 @@ LISTING_SWEEPS = {
     "minimal": 25,
     "minimal_deletes": 50,
     "minimal_keys": 10,
+    "minimal_syncs": 4,
 }

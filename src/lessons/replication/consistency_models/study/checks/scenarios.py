@@ -289,5 +289,11 @@ SWEEPS = {
         work=Succeeds("put"),
     ),
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("*")
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
-LISTING_SWEEPS = {"minimal_duplicates": 20, "minimal": 40, "minimal_sessions": 18}
+LISTING_SWEEPS = {
+    "minimal_duplicates": 20,
+    "minimal": 40,
+    "minimal_sessions": 18,
+    "minimal_syncs": 5,
+}

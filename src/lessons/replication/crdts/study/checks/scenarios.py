@@ -42,6 +42,7 @@ from lessons.sim import (
     Uniform,
     script,
 )
+from lessons.trace import Changed
 
 NAMES = ("alice", "bob", "carol")
 NETWORK = Link(Uniform(0.005, 0.05), loss=0.1, duplicate=0.1)
@@ -410,9 +411,10 @@ def EventualConvergence(sim: Simulation) -> str | None:
 
 
 def merges_something(sim: Simulation) -> str | None:
-    """Require that some replica has seen an update of another."""
-    if any(node.seen.keys() - {node.name} for node in replicas(sim.state)):
-        return None
+    """Require that some replica has changed its state by merging another's."""
+    for change in sim.trace.only(Changed):
+        if "crdt" in change.before and "log" not in change.after:  # Not its own update.
+            return None
     return "no replica merges another's update"
 
 

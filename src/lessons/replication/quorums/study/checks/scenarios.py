@@ -384,10 +384,12 @@ SWEEPS = {
     ),
     "partition": Sweep(long_partition, 3.5, STORE_INVARIANTS, work=Succeeds("put")),
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_unequal"].crashing_before_sync("*")
 #: The sweeps that test an edit of the listing, and how many seeds each gets.
 LISTING_SWEEPS = {
     "minimal_unfinished": 15,
     "minimal": 10,
     "minimal_unequal": 50,
     "minimal_rivals": 25,
+    "minimal_syncs": 6,
 }

@@ -199,6 +199,7 @@ SWEEPS = {
     "minimal_phases": minimal_checks.PHASES_SWEEP,
     "minimal_losses": minimal_checks.LOSS_SWEEP,
     "minimal_delays": minimal_checks.DELAY_SWEEP,
+    "minimal_catch_up": minimal_checks.CATCH_UP_SWEEP,
     "shared_file": Sweep(
         shared_file, FAULT_DURATION + 0.5, file_is_readable, aimed=True
     ),
@@ -209,10 +210,13 @@ SWEEPS = {
     "renames": Sweep(random_renames, 0.6, work=something_is_done),
     "overlaps": Sweep(overlapping_writes, 1.3, work=something_is_done),
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_phases"].crashing_before_sync("c?", "master")
 LISTING_SWEEPS = {
     "minimal_races": 11,
     "minimal_phases": 56,
     "minimal_losses": 10,
     "minimal_delays": 5,
     "minimal": 14,
+    "minimal_syncs": 4,
+    "minimal_catch_up": 25,
 }

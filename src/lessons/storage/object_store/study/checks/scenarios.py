@@ -266,9 +266,11 @@ SWEEPS = {
     "minimal_code": minimal_checks.CODE_SWEEP,
     "minimal_races": CONTENTION_SWEEP,
 }
+SWEEPS["minimal_syncs"] = SWEEPS["minimal_races"].crashing_before_sync("*")
 LISTING_SWEEPS = {
     "minimal": 45,
     "minimal_races": 15,
     "minimal_keys": 15,
     "minimal_code": 60,
+    "minimal_syncs": 3,
 }

@@ -7,7 +7,7 @@ from collections.abc import Callable, Iterable
 from lessons.node import MemoryDisk
 from lessons.storage.sql_engine import Database
 from lessons.storage.sql_engine.study.checks.workload import sql_values
-from lessons.storage.sql_engine.study.minimal_checks import QUERY_SWEEP
+from lessons.storage.sql_engine.study.minimal_checks import NULL_SWEEP, QUERY_SWEEP
 from lessons.storage.storage_engine import Engine
 
 DatabaseClass = Callable[[Engine], Database]
@@ -77,5 +77,5 @@ def chain(
     return new_database(database_class, [*statements, "ANALYZE"]), query
 
 
-SWEEPS = {"minimal_inputs": QUERY_SWEEP}
-LISTING_SWEEPS = {"minimal_inputs": 600}
+SWEEPS = {"minimal_inputs": QUERY_SWEEP, "minimal_null": NULL_SWEEP}
+LISTING_SWEEPS = {"minimal_inputs": 600, "minimal_null": 10}
