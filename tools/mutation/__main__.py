@@ -20,11 +20,11 @@ import yaml
 
 from lessons.chapters import case_studies, chapters, full_name
 from tools.environment import ROOT
-from tools.mutation import edits, exercises, omissions
+from tools.mutation import edits, exercises, listings
 from tools.mutation.protocols import campaign
 from tools.mutation.runner import results
 
-KINDS = ("exercises", "protocols", "omissions")
+KINDS = ("exercises", "protocols", *listings.KINDS)
 EDIT_KINDS = ("edits", "verdicts")
 RECORDS = ROOT / "_build" / "mutation"
 
@@ -42,10 +42,10 @@ def run_kind(
     """For each chapter in ``reasons``, yield the check that catches each mutant."""
     if kind == "protocols":
         return campaign.results(reasons, RECORDS / kind)
-    if kind == "omissions":
+    if kind in listings.KINDS:
         return (
-            omissions.results(chapter, explained, RECORDS / kind / f"{chapter}.json")
-            for chapter, explained in reasons.items()
+            listings.results(kind, chapter, known, RECORDS / kind / f"{chapter}.json")
+            for chapter, known in reasons.items()
         )
     return (
         results(exercises.mutants(chapter), RECORDS / kind / f"{chapter}.json")
@@ -80,7 +80,7 @@ def main(arguments: list[str]) -> int:
     parser = ArgumentParser(prog="python -m tools.mutation", description=__doc__)
     parser.add_argument("chapters", nargs="*", help="by default, all chapters")
     parser.add_argument(
-        "--kind", choices=(*KINDS, *EDIT_KINDS), help="by default, the first three"
+        "--kind", choices=(*KINDS, *EDIT_KINDS), help="by default, all but the last two"
     )
     parser.add_argument("--seed", type=int, default=0, help="chooses the edits")
     parser.add_argument("--count", type=int, default=5, help="edits for each page")
