@@ -155,7 +155,7 @@ def test_a_crash_fits_between_a_reply_and_a_sync_of_the_same_handler():
 def test_the_last_messages_are_paired_with_the_recovered_state():
     sim = judge(Case(HASTY.crashing_before_sync("n1"), 0)).sim
     lost = set(sim.node("alice").acknowledged) - set(sim.state["n1"].stored)
-    found = list(last_messages(sim))
+    found = list(last_messages(sim, Append))
     assert {str(request.number) for _, request, _ in found} == lost != set()
     for sent, _, recovered in found:
         kept = {str(number) for number in range(sent.message.number)} - lost

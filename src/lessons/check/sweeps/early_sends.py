@@ -14,6 +14,7 @@ from math import inf
 from typing import Any
 
 from lessons.check.sweeps.moments import Moment, Observer
+from lessons.check.sweeps.work import sent
 from lessons.sim import Simulation
 from lessons.trace import Changed, Sent, Started
 
@@ -62,25 +63,34 @@ def crash_early_senders(
                 return
 
 
-def last_messages(sim: Simulation) -> Iterator[tuple[Sent, Any, Mapping[str, Any]]]:
+def last_messages(
+    sim: Simulation, *kinds: type
+) -> Iterator[tuple[Sent, Any, Mapping[str, Any]]]:
     """Yield each message that a node sent at the very instant of its restart.
 
     A forgotten promise does harm only if a rival then exploits it, which is rare. This
     lets a check compare the promise with the recovered state instead.
 
+    Args:
+        sim: A finished simulation.
+        *kinds: The classes of message to consider. If none of them was ever sent, the
+            calling check is reported as not checked.
+
     Yields:
         The event, the request that it answers or None, and the watched fields with
         which the node recovered.
     """
-    sent: dict[tuple[str, float], list[Sent]] = {}
+    wanted = {event.index for event in sent(sim, *kinds)}
+    instants: dict[tuple[str, float], list[Sent]] = {}
     recovering: dict[str, list[Sent]] = {}
     messages: dict[int | None, Any] = {}
     for event in sim.trace:
         if isinstance(event, Sent):
-            sent.setdefault((event.node, event.time), []).append(event)
+            if event.index in wanted:
+                instants.setdefault((event.node, event.time), []).append(event)
             messages[event.index] = event.message
         elif isinstance(event, Started):
-            recovering[event.node] = sent.pop((event.node, event.time), [])
+            recovering[event.node] = instants.pop((event.node, event.time), [])
         elif isinstance(event, Changed):
             for each in recovering.pop(event.node, ()):
                 yield each, messages.get(each.answers), event.after

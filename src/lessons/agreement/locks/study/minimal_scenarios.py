@@ -294,8 +294,8 @@ def ReadsMatchWrites(sim: Simulation) -> Iterator[str]:
 @invariant("Storage remembers the token of every request that it has accepted.")
 def FencesSurviveRestart(sim: Simulation) -> Iterator[str]:
     """Otherwise, it would again accept the writes of an earlier holder."""
-    for sent, request, recovered in last_messages(sim):
-        if isinstance(sent.message, Document) and recovered["highest"] < request.token:
+    for _, request, recovered in last_messages(sim, Document):
+        if recovered["highest"] < request.token:
             yield (
                 f"storage accepts token {request.token}, but restarts with "
                 f"{recovered['highest']} as its highest token"

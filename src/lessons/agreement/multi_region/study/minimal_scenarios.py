@@ -418,7 +418,7 @@ class EpochsNeverDecrease:
 @invariant("A region keeps the epochs and entries that it has acknowledged.")
 def AcknowledgementsAreDurable(sim: Simulation) -> Iterator[str]:
     """A failover quorum may contain only one of the regions that have a write."""
-    for sent, request, recovered in last_messages(sim):
+    for sent, request, recovered in last_messages(sim, Fenced, Ack, Result):
         match request, sent.message:
             case Fence(epoch=epoch), Fenced() if recovered["epoch"] < epoch:
                 lost = f"epoch {epoch}"

@@ -41,12 +41,9 @@ def restarting_voters(seed: int) -> Simulation:
 )
 def Persistence(sim: Simulation) -> Iterator[str]:
     """Compare the state after a crash with what the server had told the others."""
-    for sent, _, recovered in last_messages(sim):
+    kinds = (RequestVote, RequestVoteResponse, AppendEntriesResponse)
+    for sent, _, recovered in last_messages(sim, *kinds):
         said = sent.message
-        if not isinstance(
-            said, RequestVote | RequestVoteResponse | AppendEntriesResponse
-        ):
-            continue
         term = recovered["term"]
         is_vote = isinstance(said, RequestVoteResponse) and said.granted
         if term < said.term:

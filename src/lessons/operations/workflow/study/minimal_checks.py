@@ -156,14 +156,14 @@ def ChargedOnce(sim: Simulation) -> Iterator[str]:
 @invariant("An event that a worker has been shown survives a crash of the service.")
 def HistoriesAreDurable(sim: Simulation) -> Iterator[str]:
     """Compare each task with the history that the service recovers."""
-    for event, _, recovered in last_messages(sim):
-        if isinstance(task := event.message, Task):
-            kept = recovered["histories"].get(task.workflow_id, ())
-            if len(kept) < len(task.history):
-                yield (
-                    f"{event.to} is shown {len(task.history)} events of "
-                    f"{task.workflow_id}, but the service restarts with {len(kept)}"
-                )
+    for event, _, recovered in last_messages(sim, Task):
+        task = event.message
+        kept = recovered["histories"].get(task.workflow_id, ())
+        if len(kept) < len(task.history):
+            yield (
+                f"{event.to} is shown {len(task.history)} events of "
+                f"{task.workflow_id}, but the service restarts with {len(kept)}"
+            )
 
 
 SYNC_SWEEP = Sweep(

@@ -105,6 +105,8 @@ def statements(sim: Simulation) -> dict[Signed, float]:
 @invariant("A correct replica never returns to a view that it has left.")
 def ViewsOnlyAdvance(sim: Simulation) -> Iterator[str]:
     """It would have forgotten its votes in that view, and could contradict them."""
+    if not sim.state.watching("view"):
+        return
     for change in sim.trace.only(Changed):
         before, after = change.before, change.after
         if "view" in before and after["view"] < before["view"]:

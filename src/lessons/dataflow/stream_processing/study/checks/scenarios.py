@@ -13,6 +13,7 @@ from lessons.agreement.locks import LockServer
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
 from lessons.check import Sweep, invariant, variant
+from lessons.check.sweeps.work import sent
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.stream_processing import (
     END_OF_TIME,
@@ -54,7 +55,7 @@ from lessons.dataflow.stream_processing.topology import Library
 from lessons.minimal.stream_processing import Restore
 from lessons.node import Node
 from lessons.sim import Constant, DiskModel, Exponential, Link, Nemesis, Simulation
-from lessons.trace import Sent, Started
+from lessons.trace import Started
 
 T = TypeVar("T")
 WORKERS = ("w1", "w2")
@@ -285,15 +286,12 @@ def resubmitted(seed: int) -> Simulation:
 @invariant("The sink never begins the same epoch twice, even after a crash.")
 def EpochsAreNotReused(sim: Simulation) -> Iterator[str]:
     """A task could not tell the records of the two attempts apart."""
-    starts: dict[str, int] = {}
+    starts = sim.trace.only(Started)
     begun: dict[int, int] = {}
-    for event in sim.trace:
-        match event:
-            case Started():
-                starts[event.node] = event.index
-            case Sent(message=Restore(epoch=epoch)):
-                if begun.setdefault(epoch, starts[event.node]) != starts[event.node]:
-                    yield f"the sink restarts, and begins epoch {epoch} again"
+    for event in sent(sim, Restore):
+        life = sum(it.node == event.node and it.index < event.index for it in starts)
+        if begun.setdefault(event.message.epoch, life) != life:
+            yield f"the sink restarts, and begins epoch {event.message.epoch} again"
 
 
 SWEEPS = {
