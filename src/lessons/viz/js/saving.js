@@ -46,7 +46,8 @@ function standalone(picture) {
     shape.removeAttribute("class");
     shape.removeAttribute("style");
     fill(shape, attributesOf(element, look), []);
-    if (look.whiteSpace === "pre") shape.setAttributeNS("http://www.w3.org/XML/1998/namespace", "xml:space", "preserve");
+    if (look.whiteSpace === "pre")
+      shape.setAttributeNS("http://www.w3.org/XML/1998/namespace", "xml:space", "preserve");
     if (look.paintOrder.startsWith("stroke") && !shape.childElementCount) {
       // SVG 1.1 would paint a halo on top of its text.
       shape.before(fill(shape.cloneNode(true), { fill: "none" }, []));
