@@ -13,7 +13,7 @@ from unittest.mock import patch
 
 import pytest
 
-from lessons.check import SimulationCheck, Sweep, input_sweep, invariant
+from lessons.check import Delivers, SimulationCheck, Sweep, input_sweep, invariant
 from lessons.classroom import EditReport, check_edit, edit_search
 from lessons.classroom.names import name_conflicts
 from lessons.sim import Simulation
@@ -244,3 +244,18 @@ def test_a_long_stall_is_explained_and_shown_only_in_part() -> None:
 def test_an_exception_comes_with_what_its_run_has_printed() -> None:
     found = report("print('<mine>') + 1", ELECTION)
     assert "your code printed:</p><pre>&lt;mine&gt;</pre>" in found.body()
+
+
+@pytest.mark.extended
+def test_a_storm_of_events_and_an_idle_system_are_explained(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setattr(edit_search, "EVENT_LIMIT", 400)
+    sweep = Sweep(cluster, 0.5, work=Delivers("AppendEntries"))
+    edits = {
+        "EndlessRun": "bool(self.every(0.0001, self.persist))",
+        "DoesWork": "False",
+    }
+    for name, new in edits.items():
+        found = report(new, sweep, compared=True)
+        assert found.name == name and found.explanation and found.failing_run

@@ -238,7 +238,9 @@ class Search:
         best = min(alike, key=lambda each: (each.case is None, each.events))
         if best.case is None or best.finding is None:
             return self._isolated(best)
-        if (runs := min(SHRINKING_RUNS, STALL_EVENTS // max(best.events, 1))) > 2:
+        runs = min(SHRINKING_RUNS, STALL_EVENTS // max(best.events, 1))
+        # Only for a final check does the shrinker leave time to make progress.
+        if runs > 2 and best.finding.kind is FindingKind.FINAL_CHECK:
             return self._shrunk(best, runs)
         original = self.original(best)
         if not isinstance(original, Case):
@@ -323,9 +325,8 @@ class Search:
         """Return each property's sentence, preferably as a problem's case words it."""
         found: dict[str, str] = {}
         with self._watching():
-            for trial in filter(
-                None, [problem.trial if problem else None, *self.trials()]
-            ):
+            own = [problem.trial] if problem and problem.trial else []
+            for trial in own + self.trials():
                 with suppress(Exception, SystemExit):  # It may not fit the edit.
                     found = statements(trial) | found
                 if problem and problem.name in found:

@@ -16,7 +16,7 @@ from lessons.viz.retelling import actor
 
 MAX_PHRASES = 4  # About variables, and as many about messages.
 ABSENT = Record("absent")
-COLLECTIONS = {list: "list", tuple: "tuple", frozenset: "set"}
+COLLECTIONS: dict[type, str] = {list: "list", tuple: "tuple", frozenset: "set"}
 
 
 def contrast(yours: Reaction, books: Reaction, style: Style) -> tuple[str, str] | None:

@@ -239,7 +239,8 @@ export class Cell {
       const onProgress = ({ printed, needed, example }) => {
         this.example = example ?? this.example;
         if (example !== undefined) this.say(`Running … ${example}`);
-        else if (needed) this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
+        else if (needed)
+          this.say(needed === this.number ? "Running …" : `Running cell ${needed}, which this cell needs …`);
         else if (printed) this.say(`Running … ${printed.trimEnd().split("\n").at(-1).slice(-60)}`);
       };
       this.begin = performance.now();

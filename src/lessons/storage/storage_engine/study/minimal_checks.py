@@ -94,10 +94,12 @@ class Scripts(Simulation):
         super().__init__(seed)
         self.kept_steps = steps
 
-    def kept(self, script: str) -> str:
-        """Return what is left of a script."""
-        steps = enumerate(script.split("; "))
-        return "; ".join(step for n, step in steps if n in self.kept_steps) or "reopen"
+
+def _kept(sim: Simulation, script: str) -> str:
+    """Return what a run of ``Scripts`` leaves of a script."""
+    assert isinstance(sim, Scripts)
+    steps = enumerate(script.split("; "))
+    return "; ".join(step for n, step in steps if n in sim.kept_steps) or "reopen"
 
 
 def _random_engine(rng: Random) -> tuple[EngineClass, str]:
@@ -126,31 +128,31 @@ def _wrong_read(engine: EngineClass, script: str) -> str | None:
 
 
 @invariant("Reads return what a dictionary would return after the same writes.")
-def MatchesModel(sim: Scripts) -> str | None:
+def MatchesModel(sim: Simulation) -> str | None:
     """Compare all reads with the model after each step of a long script."""
     rng = sim.world.rng_for("reads")
     engine, sizes = _random_engine(rng)
     length = round(log_uniform(rng, 20, MAX_STEPS))
     keys = rng.sample(KEYS, rng.randint(2, len(KEYS)))
     script = random_script(rng.getrandbits(32), length, keys)
-    failure = _wrong_read(engine, sim.kept(script))
+    failure = _wrong_read(engine, _kept(sim, script))
     return failure and sizes + failure
 
 
 @lru_cache(maxsize=1)  # Three properties share one search.
-def _wrong_recoveries(sim: Scripts) -> dict[str, str]:
+def _wrong_recoveries(sim: Simulation) -> dict[str, str]:
     """Try every pair of cuts in a short script, and every cut in a longer one.
 
     Returns:
         The first violation, if there is one, under the name of its invariant.
     """
     rng = sim.world.rng_for("power cuts")
-    script = sim.kept(f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}")
+    script = _kept(sim, f"put_unsynced a 1; {random_script(rng.getrandbits(32), 1)}")
     result = PowerCutCheck(script, twice=True).run(as_engine(LsmTree))
     sizes = ""
     if not result.invariant:
         engine, sizes = _random_engine(rng)
-        script = sim.kept(random_script(rng.getrandbits(32), rng.randint(4, 12)))
+        script = _kept(sim, random_script(rng.getrandbits(32), rng.randint(4, 12)))
         result = PowerCutCheck(script).run(engine)
     if not result.invariant:
         return {}
@@ -159,24 +161,24 @@ def _wrong_recoveries(sim: Scripts) -> dict[str, str]:
 
 
 @invariant("A batch that was acknowledged as synced is never undone, even by a crash.")
-def Durable(sim: Scripts) -> str | None:
+def Durable(sim: Simulation) -> str | None:
     """Look for a power cut that loses an acknowledged batch."""
     return _wrong_recoveries(sim).get("Durable")
 
 
 @invariant("After a crash, the contents are the result of the first n batches.")
-def PrefixConsistent(sim: Scripts) -> str | None:
+def PrefixConsistent(sim: Simulation) -> str | None:
     """Look for a power cut that leaves a state which never existed."""
     return _wrong_recoveries(sim).get("PrefixConsistent")
 
 
 @invariant("The engine can be opened after any crash.")
-def Recoverable(sim: Scripts) -> str | None:
+def Recoverable(sim: Simulation) -> str | None:
     """Look for a power cut after which recovery raises an error."""
     return _wrong_recoveries(sim).get("Recoverable")
 
 
-def SpaceIsReclaimed(sim: Scripts) -> str | None:
+def SpaceIsReclaimed(sim: Simulation) -> str | None:
     """The files stop growing when the same two keys are overwritten again and again."""
     disk = MemoryDisk()
     open_tree = partial(LsmTree, disk, memtable_size=4, max_tables=2)
