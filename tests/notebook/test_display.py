@@ -160,3 +160,11 @@ def test_moving_a_slider_displays_the_new_object() -> None:
     assert sliders.children[0].value == 2
     sliders.children[0].value = 5
     assert "5 tokens" in picture.value
+
+
+def test_an_error_removes_the_picture_of_the_previous_setting() -> None:
+    shown = JupyterOnly(lambda n=1: gallery.ring("A", 4 // n), n=(0, 2))
+    sliders, picture = shown.live().children
+    with pytest.raises(ZeroDivisionError):
+        sliders.f(n=0)
+    assert picture.value == ""

@@ -5,7 +5,8 @@ from __future__ import annotations
 import pickle
 import re
 from collections import Counter
-from dataclasses import dataclass, field
+from dataclasses import dataclass, field, make_dataclass
+from datetime import date
 from types import SimpleNamespace
 from typing import Any
 
@@ -28,6 +29,7 @@ STEPS = st.tuples(
     st.sampled_from(["add", "remove"]),
     st.sampled_from(["milk", "tea"]),
 )
+OPERATIONS = {1: make_dataclass("Add", ["x"]), 2: make_dataclass("Remove", ["x"])}
 COUNTS = st.dictionaries(st.sampled_from("ab"), st.integers(1, 2))
 
 
@@ -104,6 +106,10 @@ def test_a_large_merge_keeps_what_changed_in_sight() -> None:
         lambda n: {Overwrites({"a": n})},
         lambda n: SimpleNamespace(a=n),
         lambda n: 1 + n * 2**-52,
+        lambda n: OPERATIONS[n]("milk"),
+        lambda n: [OPERATIONS[n]("milk")],
+        lambda n: {"a": {1} if n == 1 else 1},
+        lambda n: {"a": set()} if n == 1 else {},
     ],
 )
 def test_fields_of_any_type_are_compared_by_their_contents(wrap: Any) -> None:
@@ -131,6 +137,64 @@ def test_a_merge_that_changes_its_argument_is_reported() -> None:
     assert "also changes" not in draw_merge(Overwrites({}), Overwrites({"a": 1})).alt
 
 
+@dataclass
+class ByKey:
+    """A map that merges the items of each key with a given function."""
+
+    items: dict[str, Any]
+    join: Any = field(compare=False)
+
+    def value(self, key: str) -> Any:
+        return self.items[key]
+
+    def merge(self, other: ByKey) -> None:
+        for key, item in other.items.items():
+            self.items[key] = self.join(self.items[key], item)
+
+
+@pytest.mark.parametrize(
+    ("wrap", "join", "text"),
+    [
+        (set, set.union, "milk: a"),
+        (lambda name: {name: 1}, dict.__or__, "milk: a: 1"),
+        (GCounter().increment, GCounter.merge, "milk: counts: a: 1"),
+    ],
+)
+def test_an_inner_collection_that_grows_is_not_dropped(
+    wrap: Any, join: Any, text: str
+) -> None:
+    figure = draw_merge(*(ByKey({"milk": wrap(name)}, join) for name in "ab"))
+    assert struck(figure) == []
+    assert f"Kept from first: {text}." in figure.alt
+
+
+@pytest.mark.parametrize("join", [max, int.__add__])
+def test_a_merge_that_counts_a_state_twice_is_reported(join: Any) -> None:
+    alt = draw_merge(ByKey({"a": 1}, join), ByKey({"a": 2}, join)).alt
+    assert SAME in alt
+    assert ("again changes the result" in alt) == (join is not max)
+
+
+def test_an_error_in_the_other_order_says_so() -> None:
+    with pytest.raises(KeyError, match="reversed or repeated"):
+        draw_merge(ByKey({"a": 1}, max), ByKey({}, max))
+
+
+def test_a_counter_with_an_array_and_its_own_name_is_readable() -> None:
+    class Counts(SimpleNamespace):
+        def value(self) -> Any:
+            return self.counts.sum()
+
+        def merge(self, other: Any) -> None:
+            self.counts = np.maximum(self.counts, other.counts)
+
+    day = date(2020, 1, 2)
+    rows = enumerate(np.eye(2, dtype=int))
+    alt = draw_merge(*(Counts(me=n, counts=row, day=day) for n, row in rows)).alt
+    assert "merged: value 2; me 0; counts 0: 1, 1: 1; day 2020-01-02." in alt
+    assert "me has “1” instead of “0”. The value is the same." in alt
+
+
 class ForgetsToReturn(GCounter):
     def merge(self, other: Any) -> Any:
         super().merge(other)
@@ -148,7 +212,7 @@ class ReturnsCounts(Overwrites):
         (GCounter(), ORSet(), "of one class"),
         (ORSet(), full.ORSet(), "of one class"),
         (ForgetsToReturn(), ForgetsToReturn(), "must return the new state"),
-        (ReturnsCounts({}), ReturnsCounts({}), "either return a ReturnsCounts"),
+        (ReturnsCounts({}), ReturnsCounts({}), "either return a new ReturnsCounts"),
     ],
 )
 def test_what_cannot_be_merged_is_refused(

@@ -75,6 +75,30 @@ def test_a_ring_that_ignores_its_ranges_is_reported() -> None:
     assert "does not always" in draw(TokenByRemainder(ring.tokens)).alt
 
 
+def test_a_ring_with_its_own_hash_is_reported() -> None:
+    class Salted(hash_ring.Ring):
+        def owner(self, key: str) -> str:
+            return super().owner(f"salt {key}")
+
+    for kind in (hash_ring.Ring, Salted):
+        figure = draw(kind(gallery.ring("ABC").tokens), keys=gallery.words(6))
+        assert ("does not always" in figure.alt) == (kind is Salted)
+
+
+def test_positions_are_told_apart_from_hashed_keys() -> None:
+    ring = hash_ring.Ring([hash_ring.Token(25, "A"), hash_ring.Token(50, "B")])
+    assert "position 30 goes to B" in draw(ring, keys=[30]).alt
+    assert "pass integers" in draw(ring, keys=["30"]).alt
+    assert "pass integers" not in draw(gallery.ring("AB"), keys=["30"]).alt
+
+
+def test_letters_identify_nodes_with_long_names() -> None:
+    one, other = (f"cache-eu-west-{zone}.example.org:6379" for zone in "12")
+    ring = gallery.ring(["B", one, other])
+    shown = " ".join(labels(draw(ring, keys=[f"{one}#0", f"{other}#0"])))
+    assert re.findall(r"goes to (\w): cache", shown) == ["A", "C"]
+
+
 def test_lookups_change_neither_a_ring_nor_a_random_generator() -> None:
     class Counting(hash_ring.Ring):
         def owner(self, key: str) -> str:
@@ -195,6 +219,8 @@ def test_drawing_a_cluster_does_not_change_its_run(chapter: str) -> None:
     [
         ("ring", {"keys": "cart"}, r"write a list, \['cart'\]"),
         ("ring", {"key": ["cart"]}, "no option key: it takes keys and size"),
+        ("ring", {"keys": [b"cart"]}, "write a string, or a position"),
+        ("ring", {"keys": [-1]}, "write a string, or a position"),
         ("ring", {"size": 100}, "must be above the last position"),
         ("logs", {"first": 9}, "the indexes are 1 to 3"),
         ("logs", {"fields": ["trem"]}, "no node has a field 'trem'.* term"),

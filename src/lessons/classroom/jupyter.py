@@ -43,7 +43,11 @@ class JupyterOnly:
 
         @wraps(self.function)
         def redraw(**settings: Any) -> None:
-            picture.value = self._draw(**settings).html()
+            html = ""  # After an error, the old picture would not match the sliders.
+            try:
+                html = self._draw(**settings).html()
+            finally:
+                picture.value = html
 
         return VBox([interactive(redraw, **self.controls), picture])
 

@@ -60,9 +60,9 @@ def draw_merge(
     """Return a picture of two states, their merge, and what it kept and dropped.
 
     This calls ``first.merge(second)`` on copies, so ``merge`` may either return a new
-    state or change its own. It also merges in the other order, and says whether the
-    result differs. States are shown and compared by their fields, except for the
-    dataclass fields that are declared with ``compare=False``.
+    state or change its own. It says whether the other order gives a different result,
+    and warns if merging ``second`` twice does. States are shown and compared by their
+    fields, except for the dataclass fields that are declared with ``compare=False``.
 
     Args:
         first: A state of any class with a ``merge`` method. Its ``value`` is shown

@@ -5,13 +5,15 @@ from __future__ import annotations
 from collections import deque
 from collections.abc import Iterable, Mapping, Set
 from dataclasses import fields, is_dataclass
+from datetime import date
 from enum import Enum
 from functools import cached_property, lru_cache
 from inspect import getmembers_static, ismemberdescriptor, isroutine
 from itertools import islice
 from typing import Any
+from uuid import UUID
 
-from lessons.node import ImmutableList, Node
+from lessons.node import ImmutableList, Node, plain_number
 from lessons.node.message import is_message, message_fields
 
 MAX_ITEMS = 6
@@ -81,7 +83,8 @@ def brief(value: Any, depth: int = 3) -> str:
     >>> brief({"cart": {"tea", "milk"}, "log": list(range(100))})
     '{cart: {milk, tea}, log: [0, 1, 2, 3, 4, 5, and 94 more]}'
     """
-    if type(value) is int:
+    value = plain_number(value)
+    if type(value) is int or isinstance(value, date | UUID):
         return str(value)
     if isinstance(value, Enum):
         return value.name.lower()

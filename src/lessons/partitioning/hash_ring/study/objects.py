@@ -9,7 +9,7 @@ from copy import deepcopy
 from importlib import import_module
 from itertools import groupby
 from math import dist
-from operator import index
+from numbers import Integral
 from string import ascii_uppercase
 from typing import TYPE_CHECKING, Any, NamedTuple
 
@@ -50,16 +50,10 @@ def draw_listing(
     ring: Ring, keys: Iterable[str | int] = (), size: int | None = None
 ) -> Picture:
     """Draw the listing's ring. An integer among the keys is a position."""
-    listing = import_module("lessons.minimal.hash_ring")
     # A subclass may count or cache its lookups. The tokens themselves are immutable.
     ring = deepcopy(ring, {id(ring.tokens): list(ring.tokens)})
     tokens = sorted((token.position, token.node) for token in ring.tokens)
-    lookups = []
-    for key in _listed(keys) if tokens else ():
-        if isinstance(key, str):
-            lookups.append(Lookup(key, listing.stable_hash(key), ring.owner(key)))
-        else:
-            lookups.append(Lookup(index(key), index(key), ring.owner_at(key)))
+    lookups = [_look_up(ring, key) for key in _listed(keys) if tokens]
     positions = [position for position, _ in tokens]
     last = max([0, *positions, *(each.position for each in lookups)])
     notes = []
@@ -69,6 +63,11 @@ def draw_listing(
         )
         if tokens and size != SIZES[-1]:
             notes.append(f"The positions are small, so we assume size={size}.")
+        elif tokens and positions[-1] < SIZES[-2]:
+            notes.append(
+                "Beside a key's 64-bit hash, all these tokens are close to 0. To look "
+                "up small positions, pass integers as keys."
+            )
     elif size <= last:
         raise ValueError(f"size is {size}: it must be above the last position, {last}")
     drawing = RingDrawing(tokens, size, lookups)
@@ -78,7 +77,21 @@ def draw_listing(
             "This ring's owner_at does not always choose the next token, so its keys "
             "may not follow these ranges."
         )
+    elif any(each.owner != drawing.next_token(each.position)[1] for each in lookups):
+        notes.append(
+            "Keys are drawn at their stable_hash, but this ring does not always send "
+            "them to the next token from there."
+        )
     return drawing.picture(type(ring).__name__, notes)
+
+
+def _look_up(ring: Ring, key: object) -> Lookup:
+    if isinstance(key, str):
+        listing = import_module("lessons.minimal.hash_ring")
+        return Lookup(key, listing.stable_hash(key), ring.owner(key))
+    if not isinstance(key, Integral) or int(key) < 0:
+        raise ValueError(f"a key is {key!r}: write a string, or a position from 0 up")
+    return Lookup(f"position {key}", int(key), ring.owner_at(int(key)))
 
 
 def draw_full(ring: HashRing, keys: Iterable[Any] = ()) -> Picture:
@@ -122,7 +135,9 @@ class RingDrawing:
             text_width(t, bold=True) > 28 for t in self.tags.values()
         )
         if self.has_letters:
-            self.tags = dict(zip(nodes, ascii_uppercase, strict=False))
+            own = set(nodes) & set(ascii_uppercase)  # B must not stand for node C.
+            free = (letter for letter in ascii_uppercase if letter not in own)
+            self.tags = {node: node if node in own else next(free) for node in nodes}
 
     def next_token(self, position: float) -> tuple[int, str]:
         """Return the first token at or after a position."""
@@ -275,7 +290,10 @@ class RingDrawing:
         rows: list[list[Content]] = []
         for number, each in enumerate(self.lookups[:MAX_NAMED_KEYS], 1):
             key = fitted(brief(each.key), 120)
-            owner = Text(fitted(brief(each.owner), 104), bold=True)
+            name = brief(each.owner)
+            if fitted(name, 104) != name and each.owner in self.tags:
+                name = f"{self.tags[each.owner]}: {name}"  # Cut names may look alike.
+            owner = Text(fitted(name, 104), bold=True)
             rows.append([_number(number), key, Text("goes to", tone="muted"), owner])
         return Grid(rows, gap=8, row_gap=4, align="start") if rows else None
 

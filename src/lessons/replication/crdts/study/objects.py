@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Callable, Hashable, Sequence
 from copy import deepcopy
 from dataclasses import replace
-from inspect import ismethod
+from inspect import ismethod, signature
 from itertools import chain
 from operator import is_
 from typing import Any, NamedTuple
@@ -60,10 +60,10 @@ class State:
     """The parts and the value of a state, which must be a copy of the reader's."""
 
     def __init__(self, state: Any) -> None:
+        self.original = state
         self.parts = parts_of(state)
         self.keys = {field: set(parts) for field, parts in self.parts.items()}
-        value = getattr(state, "value", NO_VALUE)
-        self.value = value() if ismethod(value) else value
+        self.value = value = _value_of(state)
         self.value_text = "" if value is NO_VALUE else f"value {brief(self.value)}"
         self.marked: dict[str, list[tuple[Part, Mark]]] = {}
 
@@ -108,6 +108,17 @@ class State:
             texts = (str(part) for part, _ in marked)
             said.append(f"{field} {some(texts, len(marked), 4) or 'empty'}")
         return f"{title}: {'; '.join(filter(None, dict.fromkeys(said)))}."
+
+
+def _value_of(state: Any) -> Any:
+    value = getattr(state, "value", NO_VALUE)
+    if not ismethod(value):
+        return value
+    try:
+        signature(value).bind()
+    except TypeError:  # Such as a map's value(key).
+        return NO_VALUE
+    return value()
 
 
 def _chips(marked: list[tuple[Part, Mark]], width: float, lines: int) -> Content:
@@ -156,8 +167,7 @@ def draw_merge(first: Any, second: Any, names: Sequence[str]) -> Picture:
     """Draw two states and their merge. See ``lessons.notebook.draw_merge``."""
     _check(first, second, names)
     left, right = State(_copy(first)), State(_copy(second))
-    merged, remarks = _merge(first, second, left, right)
-    reverse, more = _merge(second, first, right, left)
+    merged, lines = _examine(first, second, left, right)
 
     def fate(field: str, key: Hashable) -> Mark:
         if not merged.has(field, key):
@@ -185,8 +195,6 @@ def draw_merge(first: Any, second: Any, names: Sequence[str]) -> Picture:
             legend.append(Row([mark.chip("x"), Text(meaning, tone="muted")], gap=6))
             listed = some(map(str, parts), len(parts), 4)
             said.append(f"{meaning[0].upper()}{meaning[1:]}: {listed}.")
-    lines = [_verdict(merged, reverse)]
-    lines += [sentence(text, "failed") for text in dict.fromkeys(remarks + more)]
     alt = " ".join([*said, *(str(line.text) for line in lines)])
     key = Row(legend, gap=14, overflow="wrap")
     return Picture("", [_layout(states, titles), key, lines], alt=alt)
@@ -223,6 +231,23 @@ def _check(first: Any, second: Any, names: Sequence[str]) -> None:
         raise TypeError(f"cannot merge {kinds}: pass two states of one class")
 
 
+def _examine(
+    first: Any, second: Any, left: State, right: State
+) -> tuple[State, list[Text]]:
+    """Return the merge, and sentences on reversing it and on repeating it."""
+    merged, remarks = _merge(first, second, left, right)
+    try:
+        reverse, more = _merge(second, first, right, left)
+        again, _ = _merge(merged.original, second, merged, right)
+    except Exception as error:
+        error.add_note("The merge works once, but fails if it is reversed or repeated.")
+        raise
+    if again.keys != merged.keys:
+        more.append("✕ Merging the same state again changes the result.")
+    lines = [sentence(text, "failed") for text in dict.fromkeys(remarks + more)]
+    return merged, [_verdict(merged, reverse), *lines]
+
+
 def _merge(
     own: Any, other: Any, before: State, given: State
 ) -> tuple[State, list[str]]:
@@ -234,7 +259,7 @@ def _merge(
     is_unchanged = not is_state and result.keys == before.keys
     if is_unchanged and not isinstance(returned, int | None):
         raise TypeError(
-            f"merge returned {brief(returned)}: it must either return a "
+            f"merge returned {brief(returned)}: it must either return a new "
             f"{type(own).__name__} or change its own"
         )
     is_immutable = any(base.__module__ == LISTING for base in type(own).__mro__)
@@ -269,5 +294,6 @@ def _verdict(merged: State, reverse: State) -> Text:
     details += [f"{len(fields)} fields differ in all"] * (len(fields) > 3)
     text = f"The other order gives a different state: {'; '.join(details)}."
     if merged.value_text and contents(merged.value) == contents(reverse.value):
-        return sentence(f"{text} The value is the same.", "pending", bold=True)
-    return sentence(f"✕ {text}", "failed", bold=True)
+        advice = "The value is the same. Ignore a field that only names the replica."
+        return sentence(f"{text} {advice}", "pending")
+    return sentence(f"✕ {text}", "failed")

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Hashable, Mapping, Set
+from collections.abc import Hashable, Iterator, Mapping, Set
 from dataclasses import is_dataclass
 from enum import Enum
 from inspect import ismethod
@@ -21,7 +21,7 @@ NO_KEY = object()
 class Part(NamedTuple):
     """An element of a set, an item of a mapping or a list, or a whole simple field."""
 
-    item: Any
+    item: Any  # In a mapping of collections, this is a part of the inner collection.
     key: Any = NO_KEY
     is_dotted: bool = False  # Whether the key is a dot.
 
@@ -30,6 +30,9 @@ class Part(NamedTuple):
         item = self.item
         if self.is_dotted:
             return [brief(item), brief(self.key)]
+        if isinstance(item, Part):
+            first, *rest = item.lines()
+            return [f"{brief(self.key)}: {first}", *rest]
         if self.key is not NO_KEY:
             return [f"{brief(self.key)}: {brief(item)}"]
         if dotted_name(type(item)) == "lessons.minimal.crdts.Entry":
@@ -39,6 +42,8 @@ class Part(NamedTuple):
 
     def order(self) -> tuple[int, Any]:
         """Return the key by which the parts of a field are sorted."""
+        if isinstance(self.item, Part):
+            return sort_key((self.key, self.item.order()))
         return sort_key(self.item if self.key is NO_KEY else self.key)
 
     def __str__(self) -> str:
@@ -56,25 +61,53 @@ def parts_of(state: Any, depth: int = 2) -> Parts:
         found["items"] = state
     parts: Parts = {}
     for name, value in found.items():
-        if depth and _is_record(value):
+        if depth and _is_compound(value):
             inner = parts_of(value, depth - 1)
             parts |= {f"{name}.{field}": each for field, each in inner.items()}
-        elif isinstance(value, Mapping):
-            is_dotted = (isinstance(state, CausalCRDT) and value is state.entries) or (
-                isinstance(state, TaggedSet) and value is state.tags
-            )
+        elif (isinstance(state, CausalCRDT) and value is state.entries) or (
+            isinstance(state, TaggedSet) and value is state.tags
+        ):
             parts[name] = {
-                (_member(key), contents(item)): Part(item, key, is_dotted)
+                (_member(key), contents(item)): Part(item, key, is_dotted=True)
                 for key, item in value.items()
             }
-        elif isinstance(value, Set):
-            parts[name] = {_member(item): Part(item) for item in value}
-        elif isinstance(value, list):
-            numbered = enumerate(value)
-            parts[name] = {(n, contents(item)): Part(item, n) for n, item in numbered}
         else:
-            parts[name] = {contents(value): Part(value)}
+            parts[name] = dict(_split(value))
     return parts
+
+
+def _split(value: Any, depth: int = 3) -> Iterator[tuple[Hashable, Part]]:
+    """Yield the contents and the part of each item, also of collections in a mapping.
+
+    As a single part, an element's set of tags would count as dropped when it grows.
+    """
+    if hasattr(value, "tolist"):
+        value = value.tolist()
+    if isinstance(value, Mapping):
+        for key, item in value.items():
+            inner = fields_of(item) or item if hasattr(item, "merge") else item
+            if depth and isinstance(inner, Mapping | Set | list) and inner:
+                for found, part in _split(inner, depth - 1):
+                    yield (_member(key), Part, found), Part(part, key)
+            else:
+                yield (_member(key), contents(item)), Part(item, key)
+    elif isinstance(value, Set):
+        yield from ((_member(item), Part(item)) for item in value)
+    elif isinstance(value, list):
+        yield from (((n, contents(x)), Part(x, n)) for n, x in enumerate(value))
+    else:
+        yield contents(value), Part(value)
+
+
+def _is_compound(value: Any) -> bool:
+    """Return whether an object is a state in itself, unlike a timestamp or a tag."""
+    return _is_record(value) and (
+        hasattr(value, "merge")
+        or any(
+            isinstance(item, Mapping | Set | list) or hasattr(item, "merge")
+            for item in fields_of(value).values()
+        )
+    )
 
 
 def _is_record(value: Any) -> bool:
@@ -99,7 +132,9 @@ def contents(value: Any, within: tuple[int, ...] = ()) -> Hashable:
         return within.index(id(value))
     within = (*within, id(value))
     if _is_record(value):
-        value = fields_of(value)
+        # Add("x") is not Remove("x"), but a subclass's merge may return its base class.
+        kind = None if hasattr(value, "merge") else dotted_name(type(value))
+        return kind, contents(fields_of(value), within)
     if isinstance(value, Mapping):
         return frozenset((_member(k), contents(v, within)) for k, v in value.items())
     if isinstance(value, Set):
