@@ -133,7 +133,9 @@ def test_a_merge_that_changes_its_argument_is_reported() -> None:
             super().merge(other)
             other._counts.clear()
 
-    assert "also changes" in draw_merge(Steals({}), Steals({"a": 1})).alt
+    victim = Steals({"a": 1})
+    assert "also changes" in draw_merge(Steals({}), victim).alt
+    assert victim._counts == {"a": 1}
     assert "also changes" not in draw_merge(Overwrites({}), Overwrites({"a": 1})).alt
 
 
@@ -173,6 +175,15 @@ def test_a_merge_that_counts_a_state_twice_is_reported(join: Any) -> None:
     alt = draw_merge(ByKey({"a": 1}, join), ByKey({"a": 2}, join)).alt
     assert SAME in alt
     assert ("again changes the result" in alt) == (join is not max)
+    assert ("Made by the merge: a: 3." in alt) == (join is not max)
+
+
+def test_orders_that_give_different_values_are_marked_as_wrong() -> None:
+    class Total(Overwrites):
+        def value(self) -> int:
+            return sum(self._counts.values())
+
+    assert "✕ The other order" in draw_merge(Total({"a": 1}), Total({"a": 2})).alt
 
 
 def test_an_error_in_the_other_order_says_so() -> None:

@@ -12,7 +12,7 @@ from hypothesis import given, settings
 from hypothesis import strategies as st
 
 from lessons.chapters import chapters_with_module
-from lessons.minimal import hash_ring, merkle_trees, raft
+from lessons.minimal import hash_ring, merkle_trees, raft, replicated_kv, sketches
 from lessons.node import Node
 from lessons.notebook import draw
 from lessons.notebook.display import forms_of
@@ -67,6 +67,19 @@ def test_keys_go_where_the_ring_sends_them(make: Any) -> None:
     shown = " ".join(labels(draw(ring, keys=gallery.words(6))))
     for key in gallery.words(6):
         assert f"{key} goes to {ring.owner(key)}" in shown
+
+
+def test_keys_are_placed_clockwise_and_counted_by_owner() -> None:
+    ring = hash_ring.Ring([hash_ring.Token(25, "A"), hash_ring.Token(50, "B")])
+    figure = draw(ring, keys=[25, 50, 75])
+    right, bottom, left = [m for m in marks(figure) if m[2] == "bold inverse"][:3]
+    assert left[3] < bottom[3] < right[3] and bottom[4] > right[4]
+    assert "A 75.0% 2 B 25.0% 1" in " ".join(labels(figure))
+
+
+def test_a_large_ring_lists_its_extreme_shares() -> None:
+    ring = hash_ring.Ring([hash_ring.Token(n * n, f"n{n}") for n in range(30)])
+    assert "n0 owns 15.9%" in draw(ring).alt and "n1 owns 0.1%" in draw(ring).alt
 
 
 def test_a_ring_that_ignores_its_ranges_is_reported() -> None:
@@ -126,6 +139,22 @@ def test_the_readmes_cluster_shows_its_commands_and_its_crashed_server() -> None
     assert (shown["Put colour blue"], shown["down"]) == (2, 1)
 
 
+def test_a_large_store_keeps_its_leader_and_counts_what_is_hidden() -> None:
+    sim = gallery.started(gallery.names(12), replicated_kv.KVServer)
+    command = replicated_kv.Command("put", ["x", "1"], "alice", 1)
+    sim.node("n12").role = raft.Role.LEADER
+    sim.node("n12").log += [raft.Entry(1, command.encode())] * 30
+    shown = labels(draw(sim, first=29))
+    assert shown.count("put x 1") == 2
+    assert "For 28 more indexes" in " ".join(shown)
+
+
+def test_a_link_that_is_cut_one_way_has_a_direction() -> None:
+    sim = gallery.started(gallery.SERVERS, Node)
+    sim.faults.cut("n1", "n2")
+    assert "The links from {n1} to {n2} are cut." in draw(sim).alt
+
+
 def test_a_compacted_log_shows_its_snapshot() -> None:
     sim = gallery.compacted()
     for name in gallery.SERVERS:
@@ -178,6 +207,12 @@ def test_a_filter_shows_the_bits_of_its_items(kind: str) -> None:
     bits = [text for text in labels(draw(bloom)) if text in ("0", "1")]
     expected = {bit for word in gallery.words(5) for bit in bloom.positions(word)}
     assert {position for position, bit in enumerate(bits) if bit == "1"} == expected
+
+
+def test_a_false_positive_needs_every_hash_to_find_a_set_bit() -> None:
+    bloom = sketches.BloomFilter(8, 3)
+    bloom.cells[:4] = [1] * 4
+    assert "about 12.50%" in draw(bloom).alt
 
 
 def test_an_lsm_tree_strikes_only_what_a_newer_entry_hides() -> None:
