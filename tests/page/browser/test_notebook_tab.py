@@ -7,7 +7,6 @@ from typing import TYPE_CHECKING
 import pytest
 from playwright.sync_api import expect
 
-from tests.browser import new_page
 from tests.effort import one_in
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.reader import SECOND, TIMEOUT
@@ -15,10 +14,9 @@ from tests.page.browser.tab import move_a_slider, open_notebook, run
 from tests.viz.browser.student import Student
 
 if TYPE_CHECKING:
-    from collections.abc import Iterator
     from pathlib import Path
 
-    from playwright.sync_api import Browser, Page
+    from playwright.sync_api import Page
 
 #: The cells with these texts have each kind of output, without the slow measurements.
 EXCERPT = (
@@ -30,6 +28,12 @@ EXCERPT = (
     "import matplotlib",
     '"hash_ring/monotonicity"',
 )
+# JupyterLite would otherwise open the copy that an earlier case has saved.
+FORGET_NOTEBOOKS = """async () => {
+    for (const {name} of await indexedDB.databases()) {
+        if (name.startsWith("JupyterLite")) indexedDB.deleteDatabase(name);
+    }
+}"""
 PLAYER = """\
 from lessons.foundations.simulation.study.checks.scenarios import counter_run
 from lessons.viz import play
@@ -61,19 +65,16 @@ def test_widgets_and_players_work_under_the_policy_without_external_requests(
     assert [text for text in said if "Content Security Policy" in text] == []
 
 
-@pytest.fixture
-def newcomer(browser: Browser) -> Iterator[Page]:
-    """A page without the notebooks that other tests have saved."""
-    with new_page(browser) as page:
-        yield page
-
-
 @pytest.mark.parametrize("extent", one_in(2, ["excerpt", "whole"]))
 def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
-    newcomer: Page, address: str, site: Path, extent: str
+    page: Page, address: str, site: Path, extent: str
 ) -> None:
-    page = newcomer
     needs_python(site)
+    for tab in page.context.pages:
+        if "/lite/" in tab.url:  # Its kernel and its storage are still open.
+            tab.close()
+    page.goto(f"{address}/lite/jupyter-lite.json")
+    page.evaluate(FORGET_NOTEBOOKS)
     path = "partitioning/hash_ring.ipynb"
     student = Student(page, f"{address}/lite/notebooks/index.html?path={path}")
     if extent == "excerpt":
@@ -87,6 +88,8 @@ def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
     student.solve("hash_ring/monotonicity")
     student.edit("if token.node not in nodes:", "if token.node:")
     exercises = student.exercises()
+    if extent == "whole":  # Starting kernels takes most of this test's time.
+        student.restart_kernel()
     student.come_back_twice()
     assert student.exercises() == exercises
     assert student.missing_outputs() == []

@@ -64,7 +64,6 @@ SELECT * FROM notes
 """
 
 
-@pytest.mark.extended
 def test_each_stronger_level_allows_fewer_anomalies() -> None:
     lists = [
         {name for name in ANOMALIES if allows_anomaly(name, level)}
@@ -184,7 +183,6 @@ def test_an_aggregate_with_a_limit_locks_all_its_rows() -> None:
     sql.blocked("bob", CREDIT)
 
 
-@pytest.mark.extended
 @pytest.mark.parametrize("level", ISOLATION_LEVELS)
 def test_concurrent_writers_preserve_constraints_and_indexes(
     level: str, seed: int = 1

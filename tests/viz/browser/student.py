@@ -142,10 +142,13 @@ class Student:
             f'check("{name}", {exercise.stub.__name__})',
         )
 
-    def come_back_twice(self) -> None:
-        """Restart the kernel. Then save, close and reopen twice, running nothing."""
+    def restart_kernel(self) -> None:
+        """Restart the kernel, and wait for it."""
         self.panel("sessionContext.restartKernel()")
         self.wait_for_kernel()
+
+    def come_back_twice(self) -> None:
+        """Save, close and reopen twice, running nothing."""
         for _ in range(2):
             self.panel("context.save()")
             self.panel("sessionContext.shutdown()")

@@ -70,6 +70,7 @@ def work_and_come_back(student: Student, book: Notebook) -> None:
     exercises = student.exercises()
     tasks = sum('task("raft/' in source_of(cell) for cell in book["cells"])
     assert len(exercises) >= 3 * tasks > 0  # A task, a report and a solution for each.
+    student.restart_kernel()
     student.come_back_twice()
     assert student.exercises() == exercises
     expect(student.cell(EDIT)).to_contain_text(EDIT)
