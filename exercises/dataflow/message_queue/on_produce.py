@@ -61,7 +61,8 @@ SUBTLE_BUGS = {
 
 def samples(attempt: Any, rng: Random) -> Iterator[Callable[[], None]]:
     epoch = rng.randint(1, 99)
-    records = [Record(value, "alice", n) for n, value in enumerate("xy")]
+    first = rng.randrange(1000)
+    records = [Record(value, "alice", n) for n, value in enumerate("xy", first)]
     stored = [replace(record, epoch=epoch) for record in records]
 
     def produced(isr: tuple[str, ...], sent: list[Record]) -> dict[str, object]:
