@@ -72,12 +72,7 @@ def build(on_preview: Callable[[Path], None] | None = None) -> Path:
     LAST.parent.mkdir(parents=True, exist_ok=True)
     with FileLock(BUILD / "site.lock"):
         started = time.monotonic()
-        repository = os.environ.get("BOOK_REPOSITORY", "")
-        record: Record = {
-            "settings": [str(ROOT), has_python(), repository, sources.pages()],
-            "sources": sources.digests(),
-            "bytecode": has_python() and node.is_installed(),
-        }
+        record = fingerprint()
         last = _reusable_build(record)
         if last and all(last[key] == record[key] for key in record):
             return HTML
@@ -88,6 +83,16 @@ def build(on_preview: Callable[[Path], None] | None = None) -> Path:
         _publish(record)
         print(f"Built the site in {time.monotonic() - started:.0f} s.", flush=True)
     return HTML
+
+
+def fingerprint() -> Record:
+    """Describe everything that a build would be made from."""
+    repository = os.environ.get("BOOK_REPOSITORY", "")
+    return {
+        "settings": [str(ROOT), has_python(), repository, sources.pages()],
+        "sources": sources.digests(),
+        "bytecode": has_python() and node.is_installed(),
+    }
 
 
 def _reusable_build(record: Record) -> Record | None:

@@ -223,7 +223,17 @@ def test_live_0_changes_the_site_fingerprint(
     monkeypatch.setenv("LIVE", "0")
     without = builder.fingerprint()
     monkeypatch.delenv("LIVE")
-    assert builder.fingerprint() != without
+    assert builder.fingerprint()["settings"] != without["settings"]
+
+
+def test_installing_node_outdates_only_the_bytecode(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    monkeypatch.setenv("LIVE", "1")
+    after = builder.fingerprint()
+    monkeypatch.setattr("tools.live.node.is_installed", lambda: False)
+    before = builder.fingerprint()
+    assert [key for key in before if before[key] != after[key]] == ["bytecode"]
 
 
 def test_jupyterlite_does_not_ship_the_extensions_of_nbgrader(tmp_path: Path) -> None:
