@@ -40,6 +40,9 @@ def _calls_of_check(part: str, chapter: str) -> dict[str, str]:
 def pasted_solution(path: Path) -> Iterator[Any]:
     """Yield what the page checks if the solution replaces the rest of the cell."""
     name = name_of(path)
+    calls = _calls_of_check(*path.parts[-3:-1])
+    if name not in calls:
+        pytest.fail(f'Add a cell to the notebook that ends with check("{name}", ...).')
     listing = re.findall("<pre.*?</pre>", solution(name).html(), re.DOTALL)[-1]
     code = html.unescape(re.sub("<[^>]+>", "", listing))
     page = ModuleType("page")
@@ -48,4 +51,4 @@ def pasted_solution(path: Path) -> Iterator[Any]:
         patch.setitem(sys.modules, "page", page)
         patch.setitem(linecache.cache, file, (0, None, code.splitlines(True), file))
         exec(compile(code, file, "exec", dont_inherit=True), vars(page))
-        yield eval(_calls_of_check(*path.parts[-3:-1])[name], vars(page))
+        yield eval(calls[name], vars(page))
