@@ -12,7 +12,7 @@ from unittest.mock import ANY
 import pytest
 
 from lessons.classroom import CheckFailed, check, expect_call
-from lessons.classroom.attempt import is_untouched
+from lessons.classroom.attempt import is_untouched, outcomes
 from lessons.classroom.exercise import (
     FIXED_SEED,
     NoExercise,
@@ -59,6 +59,15 @@ def test_the_printed_solution_passes_and_the_stub_and_classic_mistakes_fail(
     with pasted_solution(path) as attempt:
         assert not is_untouched(read(path).stub, attempt)
         assert problems(replace(read(path), solution=attempt), seeds) == []
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("path", every_exercise(), ids=place)
+def test_the_solution_passes_with_a_handouts_own_seed(path: Path) -> None:
+    exercise = read(path)
+    found = outcomes(exercise, exercise.solution, SEEDS[1])
+    assert found
+    assert [outcome.failure for outcome in found if outcome.failure] == []
 
 
 @pytest.mark.extended
