@@ -89,11 +89,12 @@ len(found) > 0
     assert done.returncode == 0, f"{done.stdout[-3000:]}{done.stderr[-1000:]}"
 
 
-@pytest.mark.long
 @pytest.mark.parametrize(
     ("name", "until"),
     [
-        ("tutorial", "## Step 9: Run it as processes"),
+        pytest.param(
+            "tutorial", "## Step 9: Run it as processes", marks=pytest.mark.long
+        ),
         ("own_notebook", "## A plot with matplotlib"),
     ],
 )
