@@ -36,5 +36,5 @@ def test_an_edit_that_breaks_the_wrong_designs_leaves_none_to_list() -> None:
     chapter = "partitioning/hash_ring"
     assert wrong_definitions(chapter)
     original, _ = versions(chapter)
-    with substituted(chapter, original.replace("def transfers", "def moves")):
+    with substituted(chapter, original.replace("Ring", "Circle")):
         assert not wrong_definitions(chapter)
