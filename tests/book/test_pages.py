@@ -27,6 +27,7 @@ TYPICAL = (
     "book/curriculum.html",
     "book/labs.html",
     "book/install.html",
+    "notebooks/own_notebook.html",
     "search.html",
 )
 

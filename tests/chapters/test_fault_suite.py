@@ -19,6 +19,7 @@ from lessons.check.sweeps import Case, FindingKind, judge
 from lessons.check.sweeps.standard_faults import took_effect
 from lessons.sim import Simulation
 from lessons.sim.disk import SimDisk
+from lessons.storage.storage_engine.study.minimal_checks import Scripts
 from tests.effort import SAMPLE, long_unless, sampled
 
 SUITES = {
@@ -111,5 +112,5 @@ def test_every_chapter_with_a_sweep_declares_the_suite() -> None:
         chapter
         for chapter in chapters_declaring("checks.scenarios", "SWEEPS")
         for sweep in declaration(chapter, "checks.scenarios", "SWEEPS").values()
-        if sweep.build is not Simulation  # An input sweep has no nodes to strike.
+        if sweep.build not in (Simulation, Scripts)  # These have no nodes to strike.
     }

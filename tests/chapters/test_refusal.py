@@ -9,6 +9,7 @@ from lessons.node.rpc import error_reply
 from lessons.sim import Simulation
 from lessons.sim.event_loop import MESSAGE, SENDER
 from lessons.sim.machine import Machine
+from lessons.storage.storage_engine.study.minimal_checks import Scripts
 from tests.effort import SAMPLE, long_unless
 
 pytestmark = [
@@ -21,7 +22,7 @@ pytestmark = [
             )
             for chapter in chapters()
             for name, scenario in offers(chapter).items()
-            if scenario.build is not Simulation  # An input sweep has no servers.
+            if scenario.build not in (Simulation, Scripts)  # These have no servers.
         ],
     ),
 ]
