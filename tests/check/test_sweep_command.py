@@ -201,9 +201,9 @@ def test_the_list_option_prints_the_chapters_that_declare_sweeps(
 
 
 def test_a_scenario_is_found_by_chapter_and_name() -> None:
+    listing = ("minimal", "minimal_rivals", "minimal_syncs")
     assert [world.name for world in find("agreement/raft")] == [
-        f"agreement/raft:{n}"
-        for n in ("three", "five", "seven", "minimal", "minimal_rivals", "changes")
+        f"agreement/raft:{n}" for n in ("three", "five", "seven", *listing, "changes")
     ]
     assert find_one("agreement/raft:five").parameters == {"size": 5}
     assert find_one(BALL).build.__name__ == "ball"

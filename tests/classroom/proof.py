@@ -10,6 +10,7 @@ from unittest.mock import ANY
 
 from lessons.classroom.attempt import outcomes
 from lessons.classroom.exercise import FIXED_SEED, Exercise
+from lessons.node import Node
 
 MIN_WORDS = 4  # In a failure message that a reader can act on.
 SEEDS = (FIXED_SEED, 1, 2)
@@ -116,12 +117,16 @@ def _table_of_answers(exercise: Exercise) -> Any:
     # Keep the inputs alive: a function's repr has its address, which could be reused.
     known: dict[str, object] = {}
 
+    def key(args: Any, kwargs: Any) -> str:
+        # A node's text has only its name, whereas its state is part of the input.
+        return repr(([vars(a) if isinstance(a, Node) else a for a in args], kwargs))
+
     def record(*args: Any, **kwargs: Any) -> Any:
-        known[repr((args, kwargs))] = args, kwargs
+        known[key(args, kwargs)] = args, kwargs
         return exercise.solution(*args, **kwargs)
 
     def look_up(*args: Any, **kwargs: Any) -> Any:
-        if repr((args, kwargs)) not in known:
+        if key(args, kwargs) not in known:
             raise KeyError("this input is not in the table")
         return exercise.solution(*args, **kwargs)
 

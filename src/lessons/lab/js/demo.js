@@ -71,7 +71,7 @@ export class Demo {
   gestureFor(command) {
     const { bar, picture } = this.lab;
     if (command.do === "play")
-      return { how: "click", el: this.lab.display.atViolation ? this.lab.noticeButton : bar.pause };
+      return { how: "click", el: this.lab.display.atViolation ? this.lab.notice.button : bar.pause };
     const sets = [bar.buttons, bar.sliders, picture.controls];
     for (const { spec, el } of sets.flatMap((set) => [...set.byKey.values()])) {
       const item = spec.menu?.items.findIndex((each) => gives(each.command, command));
