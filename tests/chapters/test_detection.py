@@ -1,20 +1,35 @@
 """The recorded detection rates cover every naive design, and can be measured again."""
 
 import os
+from importlib import import_module
+from pathlib import Path
 
 import pytest
 
 from lessons.agreement.raft.study import minimal_naive
 from lessons.agreement.raft.study.checks.counterexamples import COUNTEREXAMPLES
 from lessons.check import Sweep, sweep
-from lessons.check.detection import Detection, detection_of, recorded_detections
+from lessons.check.detection import (
+    Detection,
+    design_key,
+    detection_of,
+    recorded_detections,
+)
 from lessons.check.sweeps.registry import chapters, offers
 from lessons.classroom import wrong_designs
 from lessons.node import Node
 from lessons.sim import Simulation
 from tools.detection import measure as measuring
-from tools.detection.designs import Design, designs, further_symptoms
+from tools.detection.designs import Design, declared_callers, designs, further_symptoms
 from tools.detection.measure import Budget, find_symptom, measure
+
+DRIVERS = (
+    "scenarios",
+    "workload",
+    "random_inputs",
+    "minimal_scenarios",
+    "minimal_checks",
+)
 
 
 @pytest.mark.parametrize("chapter", chapters())
@@ -33,6 +48,33 @@ def test_every_naive_design_has_a_record(chapter):
 def test_symptoms_are_listed_only_for_designs_that_exist():
     for chapter, symptoms in further_symptoms().items():
         assert set(symptoms) <= set(designs(chapter))
+
+
+@pytest.mark.parametrize("chapter", chapters())
+def test_the_callers_of_each_replaced_function_are_declared(chapter):
+    functions = [each for each in designs(chapter).values() if each.callers]
+    names = {design_key(design.correct) for design in functions}
+    assert set(declared_callers().get(chapter, {})) <= names
+    for design in functions:
+        name = design.correct.__name__
+        importers = {
+            module.__name__
+            for module in modules_under_test(chapter)
+            if vars(module).get(name) is design.correct
+        }
+        expected = (importers | {design.correct.__module__}) - {design.naive.__module__}
+        assert set(design.callers) == expected, "update tools/detection/callers.yml"
+
+
+def modules_under_test(chapter):
+    """Import a chapter's implementation, and the modules that drive it in sweeps."""
+    package = import_module(f"lessons.{chapter.replace('/', '.')}")
+    (folder,) = map(Path, package.__path__)
+    for path in sorted(folder.rglob("[!_]*.py")):
+        parts = path.relative_to(folder).with_suffix("").parts
+        is_driver = parts[0] == "study" and parts[-1] in DRIVERS
+        if is_driver or parts[0] not in ("study", "serve"):
+            yield import_module(".".join([package.__name__, *parts]))
 
 
 def test_the_sweeps_find_95_percent_of_the_designs_that_they_can_run():
@@ -77,6 +119,7 @@ def test_an_interrupted_measurement_continues_to_the_recorded_result():
         ("operations/delayed_tasks", "naive.OneShotTimer"),  # Replaces a component.
         ("dataflow/stream_processing", "naive.PublishesAtOnce"),  # Shows other state.
         ("replication/crdts", "naive.UnionSet"),  # Is not a subclass.
+        ("storage/search", "minimal_naive.one_page_each"),  # Is a function.
     ],
 )
 def test_a_design_takes_effect_however_the_scenario_uses_its_class(chapter, key):

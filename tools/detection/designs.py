@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-import sys
 from collections import defaultdict
 from collections.abc import Callable
 from dataclasses import dataclass, replace
 from functools import cache, wraps
+from importlib import import_module
 from inspect import getattr_static, isclass, isfunction, signature
 from pathlib import Path
 from typing import Any
@@ -18,6 +18,7 @@ from lessons.check import Sweep
 from lessons.check.detection import Detection, design_key
 
 SYMPTOMS = Path(__file__).with_name("symptoms.yml")
+CALLERS = Path(__file__).with_name("callers.yml")
 
 
 @dataclass(frozen=True)
@@ -29,11 +30,14 @@ class Design:
         correct: The correct class or function.
         symptoms: The names of the checks and exceptions that count as finding the
             mistake: the invariants of its counterexamples, and those in symptoms.yml.
+        callers: For a function, the modules in which to replace it: the one that
+            defines it, and those in callers.yml.
     """
 
     naive: Any
     correct: Any
     symptoms: frozenset[str] = frozenset()
+    callers: tuple[str, ...] = ()
 
     def explains(self, result: Detection) -> bool:
         """Return whether all failures that a result counts are symptoms."""
@@ -53,8 +57,7 @@ class Design:
         def copy(*arguments: Any, **options: Any) -> Any:
             return self.correct(*arguments, **options)
 
-        copy.__module__ = self.naive.__module__
-        return Design(copy, self.correct)
+        return Design(copy, self.correct, callers=self.callers)
 
 
 def designs(chapter: str) -> dict[str, Design]:
@@ -67,9 +70,27 @@ def designs(chapter: str) -> dict[str, Design]:
     for key, names in further_symptoms().get(chapter, {}).items():
         symptoms[key].update(names)
     return {
-        key: Design(naive, correct, frozenset(symptoms[key]))
+        key: Design(
+            naive, correct, frozenset(symptoms[key]), _callers(chapter, naive, correct)
+        )
         for key, (naive, correct) in pairs.items()
     }
+
+
+def _callers(chapter: str, naive: Any, correct: Any) -> tuple[str, ...]:
+    if not isfunction(correct):
+        return ()
+    package = f"lessons.{chapter.replace('/', '.')}"
+    listed = declared_callers().get(chapter, {}).get(design_key(correct), [])
+    modules = [correct.__module__, *(f"{package}.{name}" for name in listed)]
+    # The naive design may itself call the correct function.
+    return tuple(module for module in modules if module != naive.__module__)
+
+
+@cache
+def declared_callers() -> dict[str, dict[str, list[str]]]:
+    """Return the contents of callers.yml, by chapter and function."""
+    return dict(yaml.safe_load(CALLERS.read_text(encoding="utf-8")))
 
 
 @cache
@@ -181,13 +202,8 @@ class Substitution:
         return call
 
     def _replace_function(self) -> None:
-        correct = self.design.correct
         naive = self._recorded(self.design.naive)
-        # The invariants and the naive design itself still need the correct function.
-        spared = (".invariants", self.design.naive.__module__)
-        for name, module in list(sys.modules.items()):
-            uses_it = name.startswith("lessons.") and (
-                vars(module).get(correct.__name__) is correct
-            )
-            if uses_it and not name.endswith(spared):
-                setattr(module, correct.__name__, naive)
+        # Import them all first, or a module that is not listed could import the design.
+        modules = [import_module(name) for name in self.design.callers]
+        for module in modules:
+            setattr(module, self.design.correct.__name__, naive)

@@ -2,11 +2,11 @@
 
 from __future__ import annotations
 
-from collections.abc import Collection, Iterable, Iterator
+from collections.abc import Collection, Iterable
 
 from lessons.chapters import chapters, declaration, is_listing
 from lessons.node import Node
-from lessons.sim.observers import is_observer
+from lessons.sim.observers import observers
 from lessons.sim.state import NotChecked, Query
 
 
@@ -47,44 +47,38 @@ def remedy(query: Query, kinds: Collection[type[Node]], module: str) -> str:
     """
     package, in_study, _ = module.partition(".study.")
     chapter = package.removeprefix("lessons.").replace(".", "/")
-    plain = {_base(kind) for kind in kinds if not any(map(_is_study, kind.__mro__))}
-    plain = {k for k in plain if is_listing(k.__module__) or ".node." in k.__module__}
+    plain = [kind for kind in kinds if not any(map(_is_study, kind.__mro__))]
     if not plain or not in_study or chapter not in chapters():
         return ""
-    if not any(is_listing(base.__module__) for k in kinds for base in k.__mro__):
+    if not any(map(_listed_bases, kinds)):
         return ""  # A full package's cluster comes with invariants for every workload.
-    declaration(chapter, "checks.scenarios", "SWEEPS")  # This imports the classes.
-    plain |= {base for k in plain for base in k.__mro__ if is_listing(base.__module__)}
-    found = [k for base in plain for k in _extensions(base, package + in_study)]
-    best = min((k for k in found if matches(query, k)), key=_rank, default=None)
-    if best is None:
-        return ""
-    if isinstance(query, str) and not is_listing(_base(best).__module__):
+    declaration(chapter, "checks.scenarios", "SWEEPS")  # Its observers now exist.
+    able = [
+        kind
+        for kind in observers()
+        if kind.__module__.startswith(package + in_study)
+        and issubclass(kind, Node)
+        and matches(query, kind)
+    ]
+    bases = {base for kind in plain for base in _listed_bases(kind)}
+    fitting = [kind for kind in able if bases.intersection(_listed_bases(kind)[:1])]
+    if best := min(fitting, key=_rank, default=None):
+        return f"use {best.__name__} from {best.__module__}"
+    has_own_node = any(not kind.__module__.startswith("lessons.") for kind in plain)
+    if has_own_node and isinstance(query, str) and not able:  # Workloads record it.
         return "let your own node record and watch it, or leave this invariant out"
-    return f"use {best.__name__} from {best.__module__}, or a subclass of it"
+    return ""
 
 
-def _rank(kind: type[Node]) -> tuple[bool, int, int, str]:
+def _rank(kind: type[Node]) -> tuple[int, int, str]:
     """Prefer the observer that shows the most, and then the simplest class."""
-    shown = len(kind.watched) if is_observer(kind) else 0
-    return not is_observer(kind), -shown, len(kind.__mro__), kind.__name__
+    return -len(kind.watched), len(kind.__mro__), kind.__name__
 
 
 def _is_study(kind: type) -> bool:
     return ".study." in kind.__module__
 
 
-def _base(kind: type) -> type:
-    """Return the class of the book that an observer, or a reader's class, extends."""
-    ours = (base for base in kind.__mro__ if base.__module__.startswith("lessons."))
-    return next(base for base in ours if not _is_study(base))
-
-
-def _extensions(base: type, package: str) -> Iterator[type[Node]]:
-    """Yield the classes of node that a package derives from ``base``."""
-    children: list[type] = base.__subclasses__()
-    for kind in children:
-        if kind.__module__.startswith(package) and issubclass(kind, Node):
-            if _base(kind) is _base(base):
-                yield kind
-            yield from _extensions(kind, package)
+def _listed_bases(kind: type) -> list[type]:
+    """Return the listings' classes that a class is or extends, nearest first."""
+    return [base for base in kind.__mro__ if is_listing(base.__module__)]
