@@ -135,10 +135,8 @@ def _raised_by_the_book(outcome: Outcome, error: BaseException) -> Outcome:
                 words += f". Before that, {next(messages_survive_the_codec(sim))}"
             break
     location = ""
-    for (
-        frame,
-        number,
-    ) in frames:  # A line of the simulator would tell the reader little.
+    # A line of the simulator would tell the reader little.
+    for frame, number in frames:
         module = frame.f_globals.get("__name__", "")
         if is_listing(module) or module.startswith("exercises."):
             location = _line(frame, number, "the book's ")
