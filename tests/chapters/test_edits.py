@@ -177,6 +177,7 @@ def test_a_report_can_state_each_property_in_a_sentence(chapter: str) -> None:
         known |= statements(trial)
         for name, sentence in known.items():
             assert re.fullmatch(r"\S+( \S+){2,}\.", sentence), name
-            assert not sentence.startswith(("Check ", "Return ", "Report ")), name
+            first_word = sentence.split()[0]
+            assert first_word not in ("Check", "Compare", "Report", "Return"), name
     scripted = [each for each in search.trials() if isinstance(each, Counterexample)]
     assert known and {each.invariant for each in scripted} <= known.keys()

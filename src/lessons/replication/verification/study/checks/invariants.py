@@ -44,7 +44,7 @@ def is_valid_order(order: History) -> bool:
 
 
 def ExactVerdict(checker: type[Checker], history: History) -> str | None:
-    """Compare a checker with the definition, by trying every permutation."""
+    """A checker agrees with the definition, which tries every permutation."""
     expected = any(is_valid_order(order) for order in permutations(history))
     if (checker().check(history) is not None) == expected:
         return None
