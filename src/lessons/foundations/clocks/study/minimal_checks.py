@@ -1,6 +1,7 @@
 """Checks of the minimal clocks on random exchanges and events."""
 
 from collections.abc import Callable, Iterator
+from functools import partial
 from itertools import pairwise, product
 from random import Random
 from typing import Any, NamedTuple
@@ -53,8 +54,9 @@ def story(events: list[Event], first: Event, second: Event) -> str:
 @invariant("The true offset lies within the reported error bound.")
 def TimeWithinErrorBound(rng: Random) -> Iterator[str]:
     """Choose the offset and the delays, and derive the timestamps from them."""
-    t1, request, handling, response = rng.choices((0, 0, 1, 10, 25, 50), k=4)
-    truth = rng.randrange(-500, 500, 10)
+    # Floats can represent these fractions exactly.
+    t1, request, handling, response = rng.choices((0, 0, 0.125, 1, 10, 25, 50), k=4)
+    truth = rng.randrange(-500, 500, 10) + rng.choice((0, 0, 0.25, 0.0625))
     t2 = t1 + request + truth
     times = (t1, t2, t2 + handling, t1 + request + handling + response)
     offset, error = minimal.estimate_offset(*times)
@@ -95,17 +97,26 @@ def StrongClockCondition(rng: Random) -> Iterator[str]:
 
 @invariant("A hybrid timestamp is between its own wall clock and the fastest one.")
 def CloseToWallClock(rng: Random) -> Iterator[str]:
-    """With a single node, these two bounds are the same."""
-    readings = [1000]
-    clock = minimal.HybridClock(lambda: readings[-1])
-    stamps = [clock.tick()]
-    for _ in range(5):
-        receives = rng.random() < 0.5
-        stamps.append(clock.receive(rng.choice(stamps)) if receives else clock.tick())
+    """Let one to three nodes exchange timestamps. No wall clock is stepped back."""
+    walls = {
+        name: rng.choice((1000, 1001, 1050)) for name in NODES[: rng.randint(1, 3)]
+    }
+    clocks = {
+        name: minimal.HybridClock(partial(walls.__getitem__, name)) for name in walls
+    }
+    stamps: list[minimal.Hybrid] = []
+    for name in rng.choices(list(walls), k=8):
+        if stamps and rng.random() < 0.5:
+            sent = rng.choice(stamps)
+            stamps.append(clocks[name].receive(sent))
+            text = f"{name} receives {sent} at {stamps[-1]}"
+        else:
+            stamps.append(clocks[name].tick())
+            text = f"{name} ticks to {stamps[-1]}"
         time, _counter = stamps[-1]
-        if time != readings[-1]:
-            yield f"after events at the wall-clock times {readings}, the time is {time}"
-        readings.append(readings[-1] + rng.choice((0, 1, 50)))
+        if not walls[name] <= time <= max(walls.values()):
+            yield f"{text}, while the wall clocks show {walls}"
+        walls[rng.choice(list(walls))] += rng.choice((0, 1, 50))
 
 
 MINIMAL_INPUTS = input_sweep(

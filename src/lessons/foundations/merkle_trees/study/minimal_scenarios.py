@@ -216,7 +216,7 @@ class RandomReplica(WatchedReplica):
     async def write_randomly(self) -> None:
         """Use coarse timestamps and few values, so that writes tie in either."""
         while self.now < 5.0:
-            key, value = self.rng.choice(KEYS), str(self.rng.randrange(4))
+            key, value = self.rng.choice(KEYS), self.rng.choice(("", "1", "2", "3"))
             item = Item(key, 9 + int(self.now / 2), value)
             self.store(item)
             self.note("wrote", item=item)

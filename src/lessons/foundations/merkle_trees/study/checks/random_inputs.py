@@ -1,5 +1,6 @@
 """Checks of the minimal roots and inclusion proofs on random lists."""
 
+import reprlib
 from collections.abc import Iterator
 from random import Random
 
@@ -7,6 +8,7 @@ from lessons.check import input_sweep, invariant, log_uniform
 from lessons.foundations.merkle_trees.study.checks.invariants import describe
 from lessons.minimal.merkle_trees import (
     BucketTree,
+    Item,
     audit_path,
     leaf_hash,
     root_hash,
@@ -70,8 +72,8 @@ def ForgedProofsRejected(rng: Random) -> Iterator[str]:
 
 @invariant("Trees over buckets have equal roots only if their contents are equal.")
 def DifferencesReachTheRoot(rng: Random) -> Iterator[str]:
-    """Build small trees in which several keys have the same version."""
-    bits = rng.randint(1, 3)
+    """Build trees in which several keys have the same version."""
+    bits = 10 if rng.random() < 0.02 else rng.randint(1, 3)  # Large trees are slow.
     versions = [rng.randbytes(16).hex() for _ in range(2)]
     found: dict[bytes, dict[str, str]] = {}
     for _ in range(6):
@@ -84,6 +86,26 @@ def DifferencesReachTheRoot(rng: Random) -> Iterator[str]:
             yield f"trees with the versions {other} and {contents} have the same root"
 
 
+@invariant("Different writes of a key have different versions.")
+def UniqueVersions(rng: Random) -> Iterator[str]:
+    """Replicas that held two writes with one version would never be repaired."""
+    start = rng.choice(("", "a" * round(log_uniform(rng, 1, 5000))))
+    values = [start + end for end in ("", "0", "1", "10", "a", "A", " ")]
+    found: dict[str, Item] = {}
+    for _ in range(12):
+        item = Item("fig", rng.choice((0, 1, 10, 11)), rng.choice(values))
+        if (other := found.setdefault(item.version, item)) != item:
+            first, second = reprlib.repr(other.value), reprlib.repr(item.value)
+            yield (
+                f"{first} at time {other.timestamp} and {second} at time "
+                f"{item.timestamp} have the same version"
+            )
+
+
 MINIMAL_INPUTS = input_sweep(
-    UniqueRoots, ProofsVerify, ForgedProofsRejected, DifferencesReachTheRoot
+    UniqueRoots,
+    ProofsVerify,
+    ForgedProofsRejected,
+    DifferencesReachTheRoot,
+    UniqueVersions,
 )

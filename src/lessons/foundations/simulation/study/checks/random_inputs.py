@@ -29,26 +29,33 @@ def EventsRunInOrder(rng: Random) -> Iterator[str]:
 
 @invariant("A disk returns the last write, and a crash undoes only unsynced ones.")
 def DiskKeepsWrites(rng: Random) -> Iterator[str]:
-    """Also change each value in memory, which must not affect the disk."""
+    """Also change the inside of each value in memory, which must not reach the disk."""
     disk = minimal.Disk()
-    survivors = [0]  # The synced value, followed by those that were written since.
+    # For each key, the synced number, followed by those that were written since.
+    survivors = {"x": [0], "y": [0]}
     steps = []
-    for number, step in enumerate(rng.choices(["put", "sync", "crash"], k=6), 1):
-        steps.append(f"put [{number}]" if step == "put" else step)
-        if step == "put":
-            value = [number]
-            disk.put("x", value)
-            value.clear()
-            survivors.append(number)
+    for number, step in enumerate(rng.choices(["x", "y", "sync", "crash"], k=8), 1):
+        if step in survivors:
+            steps.append(f"put {step} = [[{number}]]")
+            value = [[number]]
+            disk.put(step, value)
+            value[0].clear()
+            survivors[step].append(number)
         else:
+            steps.append(step)
             getattr(disk, step)()
-        disk.get("x", []).clear()
-        stored = disk.get("x", [0])
-        allowed = survivors if step == "crash" else survivors[-1:]
-        if stored not in [[each] for each in allowed]:
-            yield f"after {', '.join(steps)}, a key that held [0] holds {stored}"
-        if step != "put":
-            survivors = list(stored)
+        for key, numbers in survivors.items():
+            disk.get(key, [[0]])[0].clear()
+            stored = disk.get(key, [[0]])
+            allowed = numbers if step == "crash" else numbers[-1:]
+            if stored not in [[[each]] for each in allowed]:
+                yield (
+                    f"after {', '.join(steps)}, with changes only to objects in "
+                    f"memory in between, get({key!r}, [[0]]) returns {stored}"
+                )
+                return
+            if step not in survivors:
+                numbers[:] = stored[0]
 
 
 @invariant("A timer fires when it is due, unless its node has crashed.")

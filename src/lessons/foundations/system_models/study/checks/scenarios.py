@@ -118,7 +118,9 @@ def account_outage(seed: int) -> Simulation:
     rng = Random(seed)
     sim = Simulation(seed, network=LOSSY, invariants=(AtMostOnce,))
     sim.add("server", WatchedAccount)
-    clients = ("alice", "bob", "carol")[: rng.randint(1, 3)]
+    # A name may end in a digit, and may begin with another client's name.
+    names = ("alice", "bob", "carol") if seed % 2 else ("alice", "alice1", "bob")
+    clients = names[: rng.randint(1, 3)]
     for name in clients:
         sim.add(name, Depositor, deposits=round(log_uniform(rng, 2, 120)))
     link = rng.sample(("server", rng.choice(clients)), 2)
