@@ -47,15 +47,21 @@ def ValueAvailable(sim: Simulation) -> Iterator[str]:
     """Store two values, one of them empty, and search from a replica and elsewhere."""
     peers = members(sim)
     rng = sim.world.rng_for("values")
+    puts = []
     for key, value in (("song", "la"), ("silence", "")):
         writer, reader = rng.choices(list(peers), k=2)
         replicas = perform(sim, writer, methodcaller("put", key, value))
+        puts.append((key, value, writer, reader, replicas))
+    for key, value, writer, reader, replicas in puts:
         right = nearest(peers, key, peers[writer].options.k)
         holders = [
             name for name in replicas if id_of(key) in cast(Peer, sim.node(name)).values
         ]
         if not set(right) <= set(holders):
-            yield f"{writer} stores {key} at {holders}, and the nearest are {right}"
+            yield (
+                f"after two puts, {key} has the confirmed replicas {holders}, "
+                f"and the nearest peers are {right}"
+            )
         for name in (reader, rng.choice(right)):
             if (found := perform(sim, name, methodcaller("get", key))) != value:
                 yield f"{name} finds {found!r} under {key}, instead of {value!r}"

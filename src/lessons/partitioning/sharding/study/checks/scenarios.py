@@ -169,6 +169,19 @@ def quiet_move(seed: int) -> Simulation:
     return sim
 
 
+def repeated_values(seed: int) -> Simulation:
+    """The cart is either empty or holds milk, and its source may miss the cutover."""
+    sim = minimal_scenarios.cluster(seed)
+    rng = sim.world.rng_for("values")
+    if rng.random() < 0.8:
+        sim.at(0.05).cut("config", "s1")
+    sim.at(0.1).ask("operator", "move", ["s2"])
+    for time, name in ((0.01, "alice"), (0.3, "bob"), (0.4, "alice")):
+        sim.at(time).ask(name, "write", [rng.choice(("", "milk"))])
+    sim.at(0.5).ask("bob", "read")
+    return sim
+
+
 SWEEPS = {
     "shop": Sweep(
         shop,
@@ -206,6 +219,7 @@ SWEEPS = {
     "minimal_rivals": Sweep(rival_writes, 4.0, Linearizable),
     "minimal_power": Sweep(minimal_scenarios.power_cuts, 10.0, Linearizable),
     "minimal_stalls": Sweep(minimal_scenarios.stalled_move, 31.0, MINIMAL_CHECKS),
+    "minimal_values": Sweep(repeated_values, 0.8, work=Succeeds("put")),
     "minimal_inputs": input_sweep(minimal_scenarios.FullCoverage),
 }
 SWEEPS["minimal_syncs"] = Sweep(quiet_move, 1.0, MINIMAL_CHECKS).crashing_before_sync(
@@ -222,6 +236,7 @@ LISTING_SWEEPS = {
     "minimal_power": 24,
     "minimal_rivals": 5,
     "minimal_syncs": 5,
+    "minimal_values": 16,
 }
 
 
