@@ -338,6 +338,25 @@ def OneQueryPerKey(sim: Simulation) -> Iterator[str]:
             yield f"{len(PAGE_KEYS)} keys were loaded with {database.queries} queries"
 
 
+@invariant("A read returns the value of the last write, if no other is in progress.")
+def ReadsReturnLastWrite(sim: Simulation) -> Iterator[str]:
+    """Let clients take turns to write and read values that repeat or are empty."""
+    rng = sim.world.rng_for("values")
+    for value in rng.choices(("", "10", "12"), k=8):
+        writer, reader = rng.choices(CLIENTS, k=2)
+        sim.at(sim.now).ask(writer, "write", [value])
+        sim.run(sim.now + 1)
+        if sim.state[writer].status != f"wrote {value}":
+            return
+        sim.at(sim.now).ask(reader, "read")
+        sim.run(sim.now + 1)
+        verb, _, found = sim.state[reader].status.partition(" ")
+        if verb != "read":
+            return
+        if found != value:
+            yield f"{reader.title()} reads “{found}” after a write of “{value}”"
+
+
 def racing_writes(seed: int) -> Simulation:
     """Bob's writes race with loads and restarts, and his last delete is lost."""
     rng = Random(seed)

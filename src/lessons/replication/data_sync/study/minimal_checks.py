@@ -9,7 +9,7 @@ from math import inf
 from random import Random
 from typing import ClassVar, cast
 
-from lessons.check import Sweep, invariant, log_uniform, variant
+from lessons.check import Changes, Sweep, invariant, log_uniform, variant
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.data_sync import Record, Replica
 from lessons.node import DiskFailed
@@ -21,7 +21,7 @@ from lessons.replication.data_sync.study.minimal_scenarios import (
 )
 from lessons.sim import Link, Nemesis, Simulation, Uniform
 
-KEYS = ("tent", "rope", "kit/key")
+KEYS = ("tent", "rope", "kit/key/ring")
 
 
 class UsedReplica(WatchedReplica):
@@ -83,6 +83,24 @@ def busy_devices(seed: int, design: type[Replica] = Replica) -> Simulation:
     return sim
 
 
+class Importer(WatchedReplica):
+    """A device whose user can write many keys at once."""
+
+    def ask_import(self, count: int) -> None:
+        """Write ``count`` different keys."""
+        for number in range(count):
+            self.write(f"item {number}", "1")
+
+
+def backlog(seed: int) -> Simulation:
+    """The phone writes up to 300 keys between two of the laptop's pulls."""
+    sim = Simulation(seed, invariants=(CheckpointIsSafe,))
+    sim.add(DEVICES[:2], Importer, interval=0.5)
+    count = round(log_uniform(sim.world.rng_for("keys"), 20, 300))
+    sim.at(0.1).ask("phone", "import", [count])
+    return sim
+
+
 def running(sim: Simulation) -> list[UsedReplica]:
     """Return the devices that are up."""
     return [
@@ -134,3 +152,4 @@ MINIMAL_SWEEP = Sweep(
     aimed=True,
     asynchronous=True,
 )
+BACKLOG_SWEEP = Sweep(backlog, 1.2, work=Changes("checkpoints"))

@@ -72,6 +72,11 @@ class WebServer(WatchedServer):
             await self.sleep(0.02)
             self.add(item)
 
+    def ask_repeat(self, times: int) -> None:
+        """Receive the first visit many more times, all at once."""
+        for _ in range(times):
+            self.add(self.visits[0])
+
 
 @observer
 class WatchedAggregator(minimal.Aggregator):
@@ -218,7 +223,11 @@ def any_sketch(seed: int) -> Simulation:
         minimal.HyperLogLog(4),
         minimal.DDSketch(0.1, 100),
     )
-    return unreliable(seed, sketches[seed % len(sketches)])
+    sim = unreliable(seed, sketches[seed % len(sketches)])
+    rng = sim.world.rng_for("burst")
+    if rng.random() < 0.1:  # Rare and late, because large counts are slow to check.
+        sim.at(1.15).ask(rng.choice(SERVERS), "repeat", [rng.randint(100, 500)])
+    return sim
 
 
 def AllReported(sim: Simulation) -> str | None:

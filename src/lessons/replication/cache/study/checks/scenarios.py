@@ -158,7 +158,7 @@ SWEEPS = {
     "minimal_keys": Sweep(
         minimal_scenarios.several_keys,
         4.0,
-        minimal_scenarios.OneQueryPerKey,
+        (minimal_scenarios.OneQueryPerKey, minimal_scenarios.ReadsReturnLastWrite),
         work=Changes("completed"),
     ),
     "minimal_inputs": MINIMAL_INPUTS,

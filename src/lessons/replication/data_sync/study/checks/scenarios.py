@@ -221,6 +221,7 @@ SWEEPS = {
         work=Succeeds("edit"),
     ),
     "minimal": minimal_checks.MINIMAL_SWEEP,
+    "minimal_backlog": minimal_checks.BACKLOG_SWEEP,
     "limits": Sweep(
         crowded,
         until=2.5,
@@ -236,4 +237,4 @@ SWEEPS = {
         resolved_conflicts, 4.0, (Convergence, Quiescence), work=Delivers("VersionList")
     ),
 }
-LISTING_SWEEPS = {"minimal": 80}
+LISTING_SWEEPS = {"minimal": 80, "minimal_backlog": 4}
