@@ -35,6 +35,12 @@ def precedes(first: Operation, second: Operation) -> bool:
     return first.returned is not None and first.returned < second.called
 
 
+def describe(read: Operation) -> str:
+    """Say who read which value."""
+    value = "nothing" if read.value is None else read.value
+    return f"{read.client.title()} read “{value}”"
+
+
 class HistoryInvariant:
     """Assembles a history from the clients' latest calls, and judges each read."""
 
@@ -86,7 +92,7 @@ class ReadsLatestWrite(HistoryInvariant):
         for write in writes:
             if precedes(write, read) and all(precedes(old, write) for old in sources):
                 return (
-                    f"{read.client.title()} read “{read.value or 'nothing'}” after "
+                    f"{describe(read)} after "
                     f"the write of “{write.args[0]}” had been acknowledged"
                 )
         return None
@@ -100,7 +106,4 @@ class Linearizable(HistoryInvariant):
         """Search for an order of the operations that explains every result."""
         if linearizable(self.history.values(), models.Register()):
             return None
-        return (
-            f"{read.client.title()} read “{read.value or 'nothing'}”, which a single "
-            "copy could not have returned"
-        )
+        return f"{describe(read)}, which a single copy could not have returned"

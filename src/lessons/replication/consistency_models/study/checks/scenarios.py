@@ -233,7 +233,7 @@ def long_sessions(seed: int) -> Simulation:
         if rng.random() < 0.2:
             # A new session starts with a write, so it sees all that the old one saw.
             sim.at(time - 0.001).restart(rng.choice((client, *FOLLOWERS)))
-        sim.at(time).ask(client, "put", [rng.choice(keys), rng.randrange(3)])
+        sim.at(time).ask(client, "put", [rng.choice(keys), rng.choice((0, 1, ""))])
         if rng.random() < 0.2:
             sim.at(time + 0.025).replay_messages(20)
         replica = rng.choice(("leader", *FOLLOWERS))

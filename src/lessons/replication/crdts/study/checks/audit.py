@@ -209,5 +209,6 @@ def format_value(value: Any) -> str:
     if value in (None, ""):
         return "nothing"
     if isinstance(value, set | frozenset | list):
-        return f"{{{', '.join(map(str, sorted(value, key=str)))}}}"
+        members = [str(each) or "“”" for each in sorted(value, key=str)]
+        return f"{{{', '.join(members)}}}"
     return value if isinstance(value, str) else render(value)

@@ -181,5 +181,5 @@ def random_update(
     """Choose the name and arguments of an update that a minimal type supports."""
     names = ("increment", "decrement", "write", "add", "remove")
     name = rng.choice([each for each in names if hasattr(crdt, each)])
-    arguments = (1, 2, 3) if hasattr(crdt, "increment") else ("a", "b", "c")
+    arguments = (1, 2, 3) if hasattr(crdt, "increment") else ("a", "", "c")
     return name, (rng.choice(arguments[:choices]),)

@@ -71,6 +71,8 @@ def StrongConvergence(state: State) -> str | None:
         other = first.setdefault(tuple(sorted(node.seen.items())), node)
         if other.value != node.value:
             values = f"{format_value(other.value)} and {format_value(node.value)}"
+            if not (other.value or node.value):  # Both might be shown as "nothing".
+                values = f"{other.value!r} and {node.value!r}"
             names = f"{other.name.title()} and {node.name.title()}"
             return f"{names} saw the same updates but have {values}"
     return None

@@ -4,7 +4,7 @@ from collections.abc import Callable, Iterator
 from dataclasses import replace
 from itertools import count
 from random import Random
-from typing import TypeVar
+from typing import TypeVar, cast
 
 from lessons import trace
 from lessons.check import invariant, linearizable, log_uniform, models
@@ -77,10 +77,33 @@ def ExactVerdict(rng: Random) -> Iterator[str]:
             is_complete = all(op.pending or op in order for op in history)
             if not (is_complete and is_valid_order(tuple(order))):
                 yield f"it returns an illegal order of: {spell_out(history)}"
-    initial = rng.randrange(3)
-    read = Operation("alice", "read", (), 0, 1, initial)
-    if Checker(initial=initial).check([read]) is None:
-        yield f"it rejects a read of {initial}, which is the initial value"
+    yield from check_other_objects(rng)
+
+
+def _accumulator(total: int, op: Operation) -> tuple[int, int | None]:
+    if op.name == "read":
+        return total, total
+    return total + cast(int, op.args[0]), None
+
+
+def check_other_objects(rng: Random) -> Iterator[str]:
+    """Give the checker another initial value, and then another specification."""
+    initial, result = rng.choices((None, 0, 1, 2), k=2)
+    read = Operation("alice", "read", (), 2, 3, result)
+    accepts = Checker(initial=initial).check([read]) is not None
+    verdict = "accepts" if accepts else "rejects"
+    if accepts != (result == initial):
+        yield f"it {verdict} a lone read of {result}, if the initial value is {initial}"
+    start, amount, total = rng.choices(range(3), k=3)
+    write = Operation("bob", "write", (amount,), 0, 1)
+    history = [write, read._replace(result=total)]
+    accepts = Checker(_accumulator, start).check(history) is not None
+    verdict = "accepts" if accepts else "rejects"
+    if accepts != (total == start + amount):
+        yield (
+            f"with a specification in which writes add to an initial {start}, it "
+            f"{verdict} this history: {spell_out(tuple(history))}"
+        )
 
 
 @invariant("A shrunk run still fails, and passes if any one step is removed.")
