@@ -201,7 +201,7 @@ def test_the_list_option_prints_the_chapters_that_declare_sweeps(
 
 
 def test_a_scenario_is_found_by_chapter_and_name() -> None:
-    listing = ("minimal", "minimal_rivals", "minimal_syncs")
+    listing = ("minimal", "minimal_rivals", "minimal_syncs", "minimal_small")
     assert [world.name for world in find("agreement/raft")] == [
         f"agreement/raft:{n}" for n in ("three", "five", "seven", *listing, "changes")
     ]

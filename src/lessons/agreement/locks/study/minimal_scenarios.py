@@ -237,6 +237,8 @@ def random_steps(seed: int) -> Simulation:
     """
     rng = Random(seed)
     ttl = TTL * log_uniform(rng, 0.08, 1.0)
+    if seed % 8 == 7:  # It may also be far longer than the default.
+        ttl *= 30
     network = Link(Uniform(0.001, rng.choice((0.01, 0.07))))
     sim = cluster(seed=seed, network=network, ttl=ttl)
     for name in ("alice", "bob"):

@@ -1,17 +1,23 @@
-"""Elections of the minimal server, during which its machines restart."""
+"""Runs of the minimal server with restarts during elections, or with few servers."""
 
 from __future__ import annotations
 
 from collections.abc import Iterator
+from functools import partial
 from random import Random
 
+from lessons.agreement.raft.study.checks.invariants import servers
 from lessons.agreement.raft.study.checks.observation import watched
 from lessons.agreement.raft.study.minimal_scenarios import (
+    PATIENCE,
     SWEEP_INVARIANTS,
+    Writer,
+    applied_lists,
     server_names,
 )
 from lessons.check import Delivers, Sweep, invariant
 from lessons.check.sweeps.early_sends import last_messages
+from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.raft import (
     AppendEntriesResponse,
     RaftServer,
@@ -55,6 +61,31 @@ def Persistence(sim: Simulation) -> Iterator[str]:
             )
 
 
+def small_cluster(seed: int) -> Simulation:
+    """Build one or two servers and a client, without any faults."""
+    names = server_names(1 + seed % 2)
+    network = Link(Uniform(0.001, 0.01))
+    sim = Simulation(seed, network=network, invariants=SWEEP_INVARIANTS)
+    sim.add(names, watched(RaftServer))
+    sim.add("alice", Writer, servers=names)
+    return sim
+
+
+def AnyCommandIsApplied(sim: Simulation) -> str | None:
+    """If nothing fails, every server applies a command that a client keeps sending."""
+
+    def is_applied(command: str) -> bool:
+        sim.faults.ask("alice", "propose", [command])
+        return all(command in each for each in applied_lists(sim))
+
+    for command in ("a", ""):
+        if not eventually(sim, partial(is_applied, command), PATIENCE, every=0.2):
+            size = len(servers(sim.state))
+            return f"in a cluster of {size}, a server has not applied “{command}”"
+    return None
+
+
+SMALL_SWEEP = Sweep(small_cluster, 2 * TIMEOUT, AnyCommandIsApplied)
 SYNC_SWEEP = Sweep(
     restarting_voters, 6.5 * TIMEOUT, Persistence, work=Delivers("RequestVoteResponse")
 ).crashing_before_sync("n?")

@@ -120,14 +120,16 @@ def random_steps(seed: int, design: Design = Shard) -> Simulation:
     sim = Simulation(seed, network=Link(LogNormal(0.01, 1.2)))
     add_servers(sim, design)
     slowness = rng.choice((0.0, log_uniform(rng, 0.1, 100.0)))
-    highest_key = rng.choice((2, 3, 3, 5))
+    keys = rng.choice((2, 3, 3, 5))
+    lowest_key = sim.world.rng_for("keys").choice((1, 1, 1, 0, -1))
     for name, transactions in zip(
         CLIENTS, rng.sample((2, 2, rng.randint(2, 8)), 3), strict=True
     ):
         customer = variant(
             RandomCustomer,
             transactions=transactions,
-            highest_key=highest_key,
+            lowest_key=lowest_key,
+            highest_key=lowest_key + keys - 1,
             slowness=slowness,
             max_steps=rng.randint(2, 4),
             read_share=rng.choice((0.2, 0.5, 0.5, 0.8)),

@@ -136,6 +136,7 @@ class RandomTeller(Teller):
 class RandomCustomer(RandomTeller):
     """Mixes reads and writes freely, including blind writes and reads of its own."""
 
+    lowest_key = 1
     highest_key = 3
     max_steps = 3
     read_share = 0.5
@@ -149,7 +150,7 @@ class RandomCustomer(RandomTeller):
     async def random_transaction(self) -> None:
         """Take a few steps. Some of them empty an account."""
         for _ in range(self.rng.randint(1, self.max_steps)):
-            keys = self.rng.choices(range(1, self.highest_key + 1), k=2)
+            keys = self.rng.choices(range(self.lowest_key, self.highest_key + 1), k=2)
             if self.rng.random() < self.read_share:
                 await self.read(*sorted(keys))
             else:

@@ -27,7 +27,7 @@ from lessons.agreement.paxos.study.checks.workload import (
     WatchedAcceptor,
     WatchedProposer,
 )
-from lessons.check import Sweep, log_uniform, with_mixin
+from lessons.check import Sweep, log_uniform, variant, with_mixin
 from lessons.minimal.paxos import Acceptor, Proposer, Vote
 from lessons.sim import Constant, DiskModel, Link, Nemesis, Simulation, Uniform
 
@@ -167,7 +167,11 @@ def changing_quorums(seed: int) -> Simulation:
     )
     # A retry would disturb the ballots that we plan.
     options: dict[str, Any] = {"acceptors": acceptors, "timeout": 3 * TIMEOUT}
-    add_nodes(sim, Proposer, AnsweringProposer, PROPOSERS, PROPOSERS, **options)
+    # In a third of the runs, one proposer's value is the empty string.
+    blank = sim.world.rng_for("values").choice((*PROPOSERS, *[None] * 4))
+    customers = {name: "" if name == blank else CUSTOMERS[name] for name in PROPOSERS}
+    driver = variant(AnsweringProposer, customers=customers)
+    add_nodes(sim, Proposer, driver, PROPOSERS, PROPOSERS, **options)
     end = plan_ballots(sim, rng, acceptors)
     for proposer in PROPOSERS:
         sim.at(end).pause(proposer)
@@ -195,7 +199,7 @@ def AnyMajorityDecides(sim: Simulation) -> str | None:
     stragglers = sorted(acceptors, key=support)[len(acceptors) // 2 + 1 :]
     for name in stragglers:
         sim.faults.pause(name)
-    loser = min(PROPOSERS, key=lambda name: CUSTOMERS[name] in known)
+    loser = min(PROPOSERS, key=lambda name: bool(known & {*sim.state[name].inputs}))
     sim.faults.heal()
     sim.faults.resume(loser)
     if sim.state[loser].decision is not None:

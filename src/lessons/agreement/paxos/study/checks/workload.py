@@ -79,6 +79,7 @@ class WatchedProposer(Proposer):
     """Proposes on request, and records its inputs."""
 
     watched: ClassVar[tuple[str, ...]] = ("ballot", "decision", "inputs")
+    customers: ClassVar[dict[str, str]] = CUSTOMERS
 
     def start(self) -> None:
         """Recover the record."""
@@ -93,7 +94,7 @@ class WatchedProposer(Proposer):
 
     async def ask_propose(self) -> None:
         """Start a ballot to give the seat to this proposer's customer."""
-        await self.propose(CUSTOMERS[self.name])
+        await self.propose(self.customers[self.name])
 
 
 class AnsweringProposer(WatchedProposer):

@@ -38,7 +38,7 @@ from lessons.agreement.raft.study.checks.workload import (
     Reader,
     SequentialWriter,
 )
-from lessons.agreement.raft.study.minimal_checks import SYNC_SWEEP
+from lessons.agreement.raft.study.minimal_checks import SMALL_SWEEP, SYNC_SWEEP
 from lessons.agreement.raft.study.minimal_scenarios import MINIMAL_SWEEP, RIVALS_SWEEP
 from lessons.check import Changes, Sweep, invariant
 from lessons.sim import (
@@ -411,6 +411,12 @@ SWEEPS = {
     "minimal": MINIMAL_SWEEP,
     "minimal_rivals": RIVALS_SWEEP,
     "minimal_syncs": SYNC_SWEEP,
+    "minimal_small": SMALL_SWEEP,
     "changes": Sweep(constant_changes, 2.8, work=Changes("voters")),
 }
-LISTING_SWEEPS = {"minimal": 6, "minimal_rivals": 90, "minimal_syncs": 10}
+LISTING_SWEEPS = {
+    "minimal": 6,
+    "minimal_rivals": 90,
+    "minimal_syncs": 10,
+    "minimal_small": 2,
+}
