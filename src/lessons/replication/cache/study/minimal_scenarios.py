@@ -5,7 +5,7 @@ from __future__ import annotations
 from collections.abc import Iterator
 from contextlib import suppress
 from random import Random
-from typing import Any
+from typing import Any, cast
 
 from lessons.check import invariant, log_uniform, with_mixin
 from lessons.minimal.cache import (
@@ -165,6 +165,8 @@ class WatchedClient(CacheAsideClient):
     status = "idle"
     completed: tuple[PriceOperation, ...] = ()
     written: Record | None = None
+    value_read: str | None = None
+    successes = 0
 
     async def call(self, to: str, message: Any, timeout: float | None = None) -> Any:
         """Remember the record that an update has created."""
@@ -183,6 +185,8 @@ class WatchedClient(CacheAsideClient):
             self.status = "timed out"
             raise
         self.status = f"read {record.value}"
+        self.value_read = record.value
+        self.successes += 1
         self.completed += (
             PriceOperation("read", key, record.version, begun, self.now),
         )
@@ -200,6 +204,7 @@ class WatchedClient(CacheAsideClient):
             self.record_write(key, begun, done=False)
             raise
         self.status = f"wrote {value}"
+        self.successes += 1
         self.record_write(key, begun, done=True)
 
     def record_write(self, key: str, begun: float, done: bool) -> None:
@@ -344,17 +349,23 @@ def ReadsReturnLastWrite(sim: Simulation) -> Iterator[str]:
     rng = sim.world.rng_for("values")
     for value in rng.choices(("", "10", "12"), k=8):
         writer, reader = rng.choices(CLIENTS, k=2)
-        sim.at(sim.now).ask(writer, "write", [value])
-        sim.run(sim.now + 1)
-        if sim.state[writer].status != f"wrote {value}":
-            return
-        sim.at(sim.now).ask(reader, "read")
-        sim.run(sim.now + 1)
-        verb, _, found = sim.state[reader].status.partition(" ")
-        if verb != "read":
-            return
-        if found != value:
+        _, wrote = take_turn(sim, writer, "write", value)
+        client, has_read = take_turn(sim, reader, "read")
+        if not (wrote and has_read):
+            return  # A write that has timed out may take effect at any time.
+        if (found := client.value_read) != value:
             yield f"{reader.title()} reads “{found}” after a write of “{value}”"
+
+
+def take_turn(
+    sim: Simulation, name: str, operation: str, *arguments: str
+) -> tuple[WatchedClient, bool]:
+    """Give a client a second for an operation, and say whether it has succeeded."""
+    client = cast(WatchedClient, sim.node(name))
+    successes = client.successes
+    sim.at(sim.now).ask(name, operation, list(arguments))
+    sim.run(sim.now + 1)
+    return client, client.successes > successes
 
 
 def racing_writes(seed: int) -> Simulation:
