@@ -154,7 +154,9 @@ def random_query(rng: Random) -> Query:
         low, *_, high = sorted(rng.choices(COLUMNS[column], k=rng.randint(2, 4)))
         where.append(Between(column, low, high))
     key = rng.choice(list(COLUMNS))
-    return Query(key, rng.choice(list(FUNCTIONS)), "delay", tuple(where))
+    aggregate = rng.choice(list(FUNCTIONS))
+    column = "delay" if aggregate in ("sum", "avg") else rng.choice(("delay", "dest"))
+    return Query(key, aggregate, column, tuple(where))
 
 
 def trial(seed: int, design: type[Coordinator] = Coordinator) -> Simulation:

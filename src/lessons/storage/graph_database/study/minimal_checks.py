@@ -69,36 +69,39 @@ def PlacementsAreValid(rng: Random) -> Iterator[str]:
             yield f"the balance of {owners} is {ratio:g}, not {measured:g}"
 
 
-class HighestDegree(PageRank):
-    """Spreads the highest degree. Unlike in PageRank, vertices halt and are woken."""
+class FewestLinks(PageRank):
+    """Spreads the lowest number of outgoing edges.
+
+    Unlike in PageRank, vertices halt and are woken, and a message may be 0.
+    """
 
     def compute(
         self, step: int, vertex: Vertex, value: float, inbox: list[float], total: float
     ) -> Result:
-        """Pass on any number that is higher than all those seen before."""
-        highest = max([float(len(vertex.neighbours)), value, *inbox])
-        targets = vertex.neighbours if highest > value else ()
-        return Result(highest, tuple((target, highest) for target in targets))
+        """Pass on any number that is lower than all those seen before."""
+        lowest = min([value, *inbox]) if step > 0 else float(len(vertex.out))
+        targets = vertex.neighbours if step == 0 or lowest < value else ()
+        return Result(lowest, tuple((target, lowest) for target in targets))
 
     def combine(self, numbers: list[float]) -> float:
-        """Keep only the highest number."""
-        return max(numbers)
+        """Keep only the lowest number."""
+        return min(numbers)
 
 
 def spreading(seed: int) -> Simulation:
-    """Run ``HighestDegree`` on a random graph."""
-    return random_job(seed, HighestDegree, Worker)
+    """Run ``FewestLinks`` on a random graph."""
+    return random_job(seed, FewestLinks, Worker)
 
 
 @invariant("A job whose vertices vote to halt gives the result of one machine.")
 def MessagesWakeVertices(sim: Simulation) -> Iterator[str]:
-    """Each vertex must end with the highest degree in its component."""
+    """Each vertex must end with the lowest number in its component."""
     if RankingFinishes(sim) is None:
         graph = workers_of(sim)[0].graph
         for id, value in values_of(sim).items():
             component = breadth_first(graph, id, len(graph))
-            if value != (highest := max(len(graph[v].neighbours) for v in component)):
-                yield f"the job ends with {value:g} at {id}, instead of {highest}"
+            if value != (lowest := min(len(graph[v].out) for v in component)):
+                yield f"the job ends with {value:g} at {id}, instead of {lowest}"
 
 
 def TraversalsResume(sim: Simulation) -> str | None:

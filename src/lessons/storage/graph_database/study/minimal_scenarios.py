@@ -290,7 +290,7 @@ def random_job(seed: int, program: type[PageRank], worker: type[Worker]) -> Simu
     graph = build_graph(*random_edges(rng))
     shards = rng.randint(1, 5)
     owners = {id: f"n{rng.randint(1, shards)}" for id in graph}
-    settings = program(len(graph), rng.randint(1, 6), rng.choice((0.5, 0.85)))
+    settings = program(len(graph), rng.randint(0, 6), rng.choice((0.5, 0.85)))
     network = Link(LogNormal(0.01, rng.choice((0.5, 1.0, 2.0))))
     return pregel(graph, owners, settings, seed, worker, network)
 

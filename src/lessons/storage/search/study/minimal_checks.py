@@ -13,6 +13,7 @@ from lessons.minimal.search import (
     InvertedIndex,
     Searcher,
     Segment,
+    analyze,
     search,
     shard_for,
 )
@@ -222,6 +223,18 @@ def RankingIsSensible(rng: Random) -> Iterator[str]:
             yield f"for 'fox owl', {texts[worse]!r} ranks above {texts[better]!r}"
 
 
+@invariant("A search for all the words of a document finds it, if it has any terms.")
+def QueriesAreAnalyzed(rng: Random) -> Iterator[str]:
+    """Include stop words, and documents that have nothing else."""
+    words = (*WORDS, "the", "The", "in")
+    texts = [" ".join(rng.choices(words, k=rng.randint(0, 3))) for _ in range(4)]
+    searcher = Searcher((Segment(InvertedIndex(dict(enumerate(texts)))),))
+    for id, text in enumerate(texts):
+        found = [hit for hit, _, _ in search([searcher], text, len(texts), 0, True)]
+        if analyze(text) and id not in found:
+            yield f"a search for all of {text!r} misses a document with that very text"
+
+
 MINIMAL_SWEEP = input_sweep(
     AcknowledgedWritesVisible,
     RankingIgnoresHistory,
@@ -230,4 +243,5 @@ MINIMAL_SWEEP = input_sweep(
     ScoresIndependentOfSharding,
     PagesMatchRanking,
     RankingIsSensible,
+    QueriesAreAnalyzed,
 )

@@ -64,10 +64,15 @@ def random_tree(rng: Random) -> minimal.RTree:
 
 @invariant("Key ranges cover a window, and exactly so if squares may be single cells.")
 def RangesCoverTheWindow(rng: Random) -> Iterator[str]:
-    """Scan an index that has a row in every cell."""
+    """Scan an index that has a row in every cell, or up to two."""
     window = random_box(rng)
     bits = rng.randint(1, 4)
-    cells = {str(cell): cell for cell in product(range(2**bits), repeat=2)}
+    counts = rng.choice(((1,), (0, 1, 2)))
+    cells = {
+        f"{name} in the cell {cell}": cell
+        for cell in product(range(2**bits), repeat=2)
+        for name in "AB"[: rng.choice(counts)]
+    }
     index = sorted((minimal.z_order(x, y, bits), id) for id, (x, y) in cells.items())
     inside = {
         id for id, at in cells.items() if BBox(*at, *at).intersects(BBox(*window))
@@ -75,9 +80,9 @@ def RangesCoverTheWindow(rng: Random) -> Iterator[str]:
     for size in (1, rng.randint(2, 5)):
         found = list(minimal.scan(index, minimal.key_ranges(window, bits, size)))
         if missed := inside - set(found):
-            yield f"the ranges for {window} miss the cell {min(missed)}"
+            yield f"the ranges for {window} miss row {min(missed)}"
         if size == 1 and len(found) > len(inside):
-            yield f"{window} has {len(inside)} cells, but its ranges have {len(found)}"
+            yield f"{window} has {len(inside)} rows, but its ranges have {len(found)}"
 
 
 @invariant("An R-tree answers queries as a full scan does.")

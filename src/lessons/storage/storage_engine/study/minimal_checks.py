@@ -63,8 +63,13 @@ def as_engine(tree_class: type[LsmTree], **sizes: int) -> EngineClass:
     return cast(EngineClass, partial(_Adapter, tree_class, sizes=sizes))
 
 
-def random_script(seed: int, length: int = 10, keys: Sequence[str] = "abcd") -> str:
-    """Return random writes, flushes and compactions in ``ModelTester``'s format."""
+def random_script(
+    seed: int, length: int = 10, keys: Sequence[str] = "abcd", empties: bool = False
+) -> str:
+    """Return random writes, flushes and compactions in ``ModelTester``'s format.
+
+    With ``empties``, a batch may have no writes, or write the empty key.
+    """
     rng = Random(seed)
     steps = []
     for number in range(length):
@@ -78,6 +83,8 @@ def random_script(seed: int, length: int = 10, keys: Sequence[str] = "abcd") -> 
             "flush": 2,
             "compact": 1,
         }
+        if empties:
+            weights[rng.choice(("batch", f"batch ={number}"))] = 2
         steps += rng.choices(list(weights), list(weights.values()))
     return "; ".join(steps)
 
@@ -134,7 +141,7 @@ def MatchesModel(sim: Simulation) -> str | None:
     engine, sizes = _random_engine(rng)
     length = round(log_uniform(rng, 20, MAX_STEPS))
     keys = rng.sample(KEYS, rng.randint(2, len(KEYS)))
-    script = random_script(rng.getrandbits(32), length, keys)
+    script = random_script(rng.getrandbits(32), length, keys, rng.random() < 0.5)
     failure = _wrong_read(engine, _kept(sim, script))
     return failure and sizes + failure
 

@@ -25,7 +25,7 @@ from lessons.minimal.time_series import (
 from lessons.storage.time_series.model.samples import to_bits
 from lessons.storage.time_series.study import minimal_naive
 
-VALUES = (0.0, -0.0, 1.0, 1.0000000000000002, -0.39, 0.45, 12.0, 24.0, inf, nan)
+VALUES = (0.0, -0.0, 1.0, 1.0000000000000002, -0.39, 0.45, 12.0, 24.0, inf, nan, -nan)
 LATEST = 2**62
 Exact = set[tuple[int, int]]  # Timestamps, each with the bits of its value.
 
@@ -85,9 +85,9 @@ def UniqueSeriesKeys(rng: Random) -> str | None:
 
 
 def random_labels(rng: Random) -> Labels:
-    """Draw up to two labels, in any order."""
-    names = rng.sample(("host", "zone"), rng.randint(0, 2))
-    return {name: rng.choice("ab") for name in names}
+    """Draw up to three labels. The name and value of two may join to the same text."""
+    names = rng.sample(("a", "ab", "c"), rng.randint(0, 3))
+    return {name: rng.choice(("", "b")) for name in names}
 
 
 def wrong_answer(
@@ -108,7 +108,9 @@ def wrong_answer(
     found = sorted(sorted(exact(samples)) for samples in answer if samples)
     query = f"a query for {selector} from {start} to {end}"
     for time, _ in sorted(set().union(*expected).difference(*found)):
-        yield f"{query} lacks the sample that was acknowledged for time {time}"
+        is_changed = any(at == time for at, _ in set().union(*found))
+        fault = "changes the bits of" if is_changed else "lacks"
+        yield f"{query} {fault} the sample that was acknowledged for time {time}"
     if found != expected:
         yield (
             f"{query} returns series of {list(map(len, found))} samples, instead of "
@@ -134,9 +136,11 @@ def wrong_answers(rng: Random, design: type[Database], cuts: bool) -> Iterator[s
     written: dict[frozenset[tuple[str, str]], Exact] = defaultdict(set)
     future = curve(rng, round(log_uniform(rng, 2, 60)))
     skipped: list[Any] = [(0.5, 1.0), (2**64, 1.0)]
+    series = [list(random_labels(rng).items()) for _ in range(rng.randint(1, 9))]
     when = ""
     while future:
-        labels = random_labels(rng)
+        pairs = rng.choice(series)
+        labels = dict(rng.sample(pairs, len(pairs)))  # Their order has no meaning.
         stored = written[frozenset(labels.items())]
         size = rng.randint(1, 4)
         batch, future = future[:size], future[size:]

@@ -66,7 +66,9 @@ def random_points(rng: Random) -> dict[int, Vector]:
     dimension = rng.randint(1, 4)
     side = rng.choice((2, 5, 100))
     ids = rng.sample(range(100), round(log_uniform(rng, 1, 60)))
-    return {id: tuple(rng.choices(range(side), k=dimension)) for id in ids}
+    spacing = rng.choice((1, 2**-12))  # A power of two keeps the ties exact.
+    grid = [spacing * step for step in range(side)]
+    return {id: tuple(rng.choices(grid, k=dimension)) for id in ids}
 
 
 def random_index(rng: Random) -> Hnsw:
