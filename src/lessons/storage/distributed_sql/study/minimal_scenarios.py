@@ -35,6 +35,8 @@ INITIAL: Pairs = {
     for number, owner in OWNERS.items()
     for key, value in encode(number, Account(owner, 100)).items()
 }
+#: Random runs also have an account whose number and balance are 0.
+ACCOUNTS = {0: Account("bob", 0)} | {n: Account(OWNERS[n], 100) for n in OWNERS}
 #: A transfer sends its prepares at 0.06 s, and proposes its commit at 0.10 s.
 TRANSFER = "0 n1 transfer 1 3"
 AFTER_COMMIT_POINT = f"{TRANSFER}; 0.1 n2 audit; 0.115 crash n1"
@@ -139,6 +141,15 @@ class AuditedServer(BankServer):
 
     watched = (*BankServer.watched, "requests", "answers")
 
+    async def ask_sell(self, number: int, seller: int, owner: str) -> None:
+        """Move 10 and change an owner, which may involve all three shards."""
+
+        async def work(tx: Transaction) -> None:
+            await tx.update(number, add=-10, owner=owner)
+            await tx.update(seller, add=10)
+
+        await self.run("Alice's sale", ("sell", number, seller, owner), work)
+
 
 @invariant("All shards end a transaction in the same way.", cite="Gray 1978")
 def CommitsAreAtomic(state: State) -> str | None:
@@ -198,8 +209,8 @@ def commit_times(sim: Simulation) -> dict[int, int]:
 def accounts_at(sim: Simulation, time: float) -> dict[int, Account]:
     """Run the transactions that had committed by a timestamp, one after another."""
     requests = {start: request for start, request, _ in transactions(sim)}
-    owners = dict(OWNERS)
-    balances = dict.fromkeys(OWNERS, 100)
+    owners = {number: account.owner for number, account in ACCOUNTS.items()}
+    balances = {number: account.balance for number, account in ACCOUNTS.items()}
     commits = [(at, start) for start, at in commit_times(sim).items() if at <= time]
     for _, start in sorted(commits):
         match requests[start]:
@@ -208,7 +219,11 @@ def accounts_at(sim: Simulation, time: float) -> dict[int, Account]:
                 balances[target] += 10
             case ("give", number, owner):
                 owners[number] = owner
-    return {number: Account(owners[number], balances[number]) for number in OWNERS}
+            case ("sell", number, seller, owner):
+                owners[number] = owner
+                balances[number] -= 10
+                balances[seller] += 10
+    return {number: Account(owners[number], balances[number]) for number in ACCOUNTS}
 
 
 @invariant("The answers and the rows reflect exactly the committed transactions.")
@@ -222,7 +237,7 @@ def ResultsMatchCommits(sim: Simulation) -> Iterator[str]:
                 snapshot = accounts_at(sim, start).items()
                 owned = [str(number) for number, row in snapshot if row.owner == owner]
                 expected = ", ".join(owned) or "none"
-            case ("transfer", source, target) if source != target:
+            case ("transfer" | "sell", source, target, *_) if source != target:
                 expected = "committed" if start in committed else "aborted"
             case _:
                 continue
@@ -273,8 +288,11 @@ def bank(
     invariants = (CommitsAreAtomic, IndexMatchesTable, TotalIsConstant)
     sim = Simulation(seed, network=link, invariants=invariants)
     sim.add("oracle", Oracle)
+    initial = INITIAL
+    if issubclass(server, AuditedServer):
+        initial = encode(0, ACCOUNTS[0]) | INITIAL
     for name in SHARDS:
-        pairs = {key: value for key, value in INITIAL.items() if shard_of(key) == name}
+        pairs = {key: value for key, value in initial.items() if shard_of(key) == name}
         sim.add(name, shard, pairs=pairs)
     sim.add(["n1", "n2"], server)
     return sim
@@ -289,9 +307,15 @@ def scripted(text: str, design: type[Any] = Shard) -> Simulation:
 
 def random_requests(rng: Random) -> tuple[str, str]:
     """Return a transaction that writes, and one that reads."""
-    one, other = rng.choices(sorted(OWNERS), k=2)
+    one, other = rng.choices(sorted(ACCOUNTS), k=2)
     owner = rng.choice(["alice", "bob", "bobby"])  # One name is a prefix of another.
-    write = rng.choice([f"transfer {one} {other}", f"give {one} {owner}"])
+    write = rng.choice(
+        [
+            f"transfer {one} {other}",
+            f"give {one} {owner}",
+            f"sell {one} {other} {owner}",
+        ]
+    )
     return write, rng.choice(["audit", f"find {owner}", "find bob"])
 
 
@@ -306,7 +330,7 @@ def random_run(seed: int | str, design: type[Any] = Shard) -> Simulation:
         for request in random_requests(rng):
             sim.apply(script(f"{time:.3f} {rng.choice(['n1', 'n2'])} {request}"))
             time += 0.1 * rng.random()
-    writes = [a for a in sim.planned if a.args["operation"] in ("transfer", "give")]
+    writes = [a for a in sim.planned if a.args["operation"] not in ("audit", "find")]
     # Each fault strikes while a transaction is likely to be committing.
     for fault in rng.sample(("pause", "crash", "isolate"), rng.randint(1, 3)):
         write = rng.choice(writes)

@@ -280,11 +280,12 @@ class RandomClient(FileClient):
 
     async def session(self) -> None:
         """Read the private file back after each write."""
-        model = bytearray(2 * CHUNK_SIZE)
+        model = bytearray(MAX_FILE_SIZE)
         while self.left:
             offset = self.rng.randrange(len(model))
-            size = min(self.rng.randint(1, 6), len(model) - offset)
-            data = bytes(self.rng.choices(ascii_lowercase.encode(), k=size))
+            longest = self.rng.choice((6, 6, len(model)))
+            size = min(self.rng.randint(1, longest), len(model) - offset)
+            data = bytes(self.rng.choices(ascii_lowercase.encode() + bytes(6), k=size))
             operation = self.begin("write", offset, as_text(data))
             await self.write("/shared", 0, data)
             await self.write(self.name, offset, data)

@@ -7,6 +7,7 @@ from contextlib import suppress
 from random import Random
 
 from lessons.check import Succeeds, Sweep, input_sweep, invariant
+from lessons.check.sweeps.liveness import finish_plan
 from lessons.minimal.object_store import (
     MetadataServer,
     StoreClient,
@@ -16,6 +17,7 @@ from lessons.minimal.object_store import (
 )
 from lessons.node import TimedOut
 from lessons.sim import Constant, DiskModel, Link, Simulation
+from lessons.storage.object_store.study.checks import invariants
 from lessons.storage.object_store.study.checks.observation import DISKS
 from lessons.storage.object_store.study.minimal_scenarios import (
     ManualRepair,
@@ -71,11 +73,22 @@ class Owner(StoreClient):
                     await self.ask_put(key, self.rng.random() < 0.3)
 
 
+class AgeingDisk(WatchedDisk):
+    """Can also lose whole files."""
+
+    def ask_lose(self) -> None:
+        """Remove every file that is not empty."""
+        for file in self.disk.files():
+            if self.disk.read(file):
+                self.disk.remove(file)
+        self.disk.sync()
+
+
 def ageing_disks(seed: int) -> Simulation:
     """Between operations, damage two disks or repair them, and restart any server."""
     rng = Random(seed)
     sim = Simulation(seed, network=Link(Constant(0.005)), disk=DiskModel(keep=0.0))
-    sim.add(DISKS, WatchedDisk)
+    sim.add(DISKS, AgeingDisk)
     sim.add("metadata", MetadataServer)
     sim.add("repair", ManualRepair, disks=DISKS)
     sim.add("alice", Owner, disks=DISKS)
@@ -84,7 +97,8 @@ def ageing_disks(seed: int) -> Simulation:
         sim.at(second + 0.3).restart(rng.choice(("metadata", rng.choice(DISKS))))
         if rng.random() < 0.4:
             sim.at(second + 0.4).ask("repair", "round")
-        sim.at(second + 0.9).ask(rng.choice(damaged), rng.choice(("wipe", "corrupt")))
+        damage = rng.choice(("wipe", "corrupt", "lose"))
+        sim.at(second + 0.9).ask(rng.choice(damaged), damage)
     for disk in damaged:
         sim.at(rng.randint(8, 12) + 0.95).isolate(disk)
     return sim
@@ -107,5 +121,23 @@ def OperationsAreLinearizable(sim: Simulation) -> Iterator[str]:
                 stored[key] = data
 
 
+def DisksMatchMetadata(sim: Simulation) -> str | None:
+    """The repair service restores every fragment, and removes every orphan."""
+    finish_plan(sim, settle=0.01)
+    sim.faults.crash("alice")
+    sim.faults.heal()
+    for _ in range(20):
+        sim.faults.ask("repair", "round")
+        sim.run(sim.now + 1.0)
+        if sim.violation or not invariants.DisksMatchMetadata(sim):
+            return None
+    return f"after 20 rounds, {invariants.DisksMatchMetadata(sim)}"
+
+
 CODE_SWEEP = input_sweep(ObjectsAreIntact)
-KEY_SWEEP = Sweep(ageing_disks, 12.9, OperationsAreLinearizable, work=Succeeds("put"))
+KEY_SWEEP = Sweep(
+    ageing_disks,
+    12.9,
+    (OperationsAreLinearizable, DisksMatchMetadata),
+    work=Succeeds("put"),
+)
