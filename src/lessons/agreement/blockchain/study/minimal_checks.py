@@ -66,9 +66,18 @@ def random_block(rng: Random, tree: BlockTree) -> Block:
 class Gateway(Miner):
     """A miner through which Alice and Eve reach the network."""
 
+    passed_on: tuple[Transaction, ...] = ()  # Bob's payments.
+
     def ask_pay(self, output: int, to: str) -> None:
         """Submit a payment from one of Alice's outputs."""
         self.on_transaction("alice", payment(output, to))
+
+    def ask_pass_on(self) -> None:
+        """Submit a payment from each output that Bob has in this miner's chain."""
+        for name, output in list(self.tree.utxos[self.tree.tip].items()):
+            if output.owner == "bob":
+                self.passed_on += (Transaction((name,), (Output("carol", 98),)),)
+                self.on_transaction("bob", self.passed_on[-1])
 
     def ask_forge(self) -> None:
         """Send the other miners a block that may be invalid."""
@@ -119,6 +128,8 @@ def forks(seed: int) -> Simulation:
     # The network may still be unreliable while the two sides catch up.
     sim.at(end).set_link(loss=rng.choice((0.0, 0.3, 0.6)))
     sim.at(end + log_uniform(rng, 10, 60)).set_link()
+    for name in names:  # A payment may depend on another one in the same branch.
+        sim.at(rng.uniform(end / 2, end)).ask(name, "pass_on")
     return sim
 
 
@@ -250,7 +261,9 @@ def ConfirmsNewPayment(sim: Simulation) -> str | None:
 
 def PaymentsSurviveForks(sim: Simulation) -> str | None:
     """Every payment is confirmed, even if its first block is abandoned."""
-    made = {payment(*each.args["args"]) for each in sim.actions if each.name == "ask"}
+    asked = [each.args.get("args") for each in sim.actions if each.name == "ask"]
+    made = {payment(*arguments) for arguments in asked if arguments}
+    made.update(*(cast(Gateway, miner).passed_on for miner in miners_of(sim)))
 
     def missing() -> int:
         chains = [each.tree.chain(each.tree.tip) for each in miners_of(sim)]

@@ -10,6 +10,7 @@ from random import Random
 from typing import Any, ClassVar, cast
 
 from lessons.agreement.configuration.study.checks.invariants import (
+    MAX_CRASHES,
     BoundedBlastRadius,
     NoCrashLoop,
 )
@@ -22,7 +23,7 @@ from lessons.agreement.configuration.study.minimal_scenarios import (
     fleet,
     proxy_names,
 )
-from lessons.check import Changes, Sweep, invariant, log_uniform, variant
+from lessons.check import Changes, Sweep, input_sweep, invariant, log_uniform, variant
 from lessons.check.observing import world_of
 from lessons.check.sweeps.work import sent
 from lessons.minimal.configuration import (
@@ -51,11 +52,11 @@ class RememberedProxy(FleetProxy):
     uncounted: ClassVar[list[str]]  # The proxies that went down before a sync.
 
     def apply(self, value: int) -> None:
-        """Load ``value`` proxy rules."""
+        """Load ``value`` proxy rules. A bad value may also be negative."""
         config = Config(self.running.version, value)
         self.loads[self.name].append(config)
         try:
-            super().apply(value)
+            super().apply(abs(value))
         except MemoryError:
             self.consecutive_crashes = self.loads[self.name].count(config)
             if self.takes_machine_down:
@@ -107,7 +108,7 @@ def random_faults(seed: int) -> Simulation:
     sim.add(names, proxy, server=SERVER)
     sim.add(["alice", "bob"], Editor)
     for _ in range(rng.randint(2, 7)):
-        change = [rng.choice((120, 130, 150, 240, 250)), log_uniform(rng, 0.02, 3.0)]
+        change = [rng.choice((120, 130, 150, 240, -250)), log_uniform(rng, 0.02, 3.0)]
         sim.at(rng.uniform(0, 4)).ask(rng.choice(("alice", "bob")), "edit", change)
     faults = Nemesis(every=0.8, duration=log_uniform(rng, 0.05, 4.0))
     sim.inject_random_faults(faults, until=FAULTS_END)
@@ -168,6 +169,25 @@ def AttemptsAreDurable(sim: Simulation) -> Iterator[str]:
         yield f"a bad value takes {name} down before its agent has synced the attempt"
 
 
+@invariant("No value crashes a proxy more than three times in a row.")
+def TrialsCatchLateCrashes(rng: Random) -> Iterator[str]:
+    """Let a value load, and then take the machine down before its trial ends."""
+    sim = fleet(rng.randrange(1000), proxies=1)
+    sim.at(0.1).ask("alice", "set", [150])
+    delay = TRIAL_TIME * rng.uniform(0.2, 0.8)
+    crashes = 0
+    while sim.now < 3 * POLL_INTERVAL + 5 * TRIAL_TIME and not sim.violation:
+        sim.run(sim.now + delay)
+        if sim.state["p1"].running.value == 150:
+            crashes += 1
+            sim.faults.restart("p1")
+    if crashes > MAX_CRASHES:
+        yield (
+            f"a value crashes p1 within {delay:.2f} s of being loaded, and does so "
+            f"{crashes} times in a row"
+        )
+
+
 def calm_changes(seed: int) -> Simulation:
     """Publish one random value to a fleet that has no faults."""
     rng = Random(seed)
@@ -220,6 +240,7 @@ MINIMAL_SWEEP = Sweep(
 CANARY_SWEEP = Sweep(
     restarting_canary, 7 * POLL_INTERVAL, AttemptsAreDurable, work=Changes("running")
 )
+TRIAL_SWEEP = input_sweep(TrialsCatchLateCrashes)
 CALM_SWEEP = Sweep(
     calm_changes, 1.0, (Converges, GoodValuesSpread, RolloutsEnd, StaticStability)
 )

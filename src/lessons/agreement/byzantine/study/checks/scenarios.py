@@ -390,6 +390,42 @@ def CertificatesMatch(rng: Random) -> str | None:
     return None
 
 
+@invariant("A correct replica executes only null or a request that a client signed.")
+def UnsignedRequestsAreRefused(rng: Random) -> str | None:
+    """Let the primary invent a request that may share some fields with null."""
+    sim = cluster(faulty={"r0": ScriptedReplica})
+    sim.run(0.01)
+    forged = Request(rng.randrange(2), "pay r0", signer=rng.choice(("", "alice")))
+    primary = cast(ScriptedReplica, sim.node("r0"))
+    for name in primary.peers:
+        primary.after(0.0, primary.support, name, forged)
+    sim.run(0.1)
+    for node in sim.state.watching("log"):
+        if forged in node.log:
+            return f"{node.name} executes the unsigned “pay r0”, number {forged.number}"
+    return None
+
+
+def SimilarRequestsAreExecuted(rng: Random) -> str | None:
+    """Requests are executed even if they share a client, a number or an operation."""
+    sim = cluster()
+    sim.add("alice", Payer)
+    sim.run(0.01)
+    requests = [
+        Keys(client).sign(Request(number, rng.choice(list(PAYMENTS))))
+        for client in ("alice", "bob")
+        for number in range(1, rng.randint(2, 3))
+    ]
+    gateway = sim.node("alice")
+    for request in requests:
+        gateway.after(0.0, gateway.broadcast, request)
+    sim.run(2.0)
+    for request in requests:
+        if sum(request in node.log for node in sim.state.watching("log")) < 2:
+            return f"request {request.number} of {request.signer.title()} is left out"
+    return None
+
+
 PREMISES = (VotesAreBinding, CommitsAreSafe, VotesFollowNewView, ViewsOnlyAdvance)
 SWEEPS = {
     "minimal": Sweep(slow_network, 120.0, (*PREMISES, Progress), asynchronous=True),
@@ -409,6 +445,7 @@ SWEEPS = {
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
     "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
     "offers": input_sweep(PrimaryBeginsView, CertificatesMatch, ReplaysDoNotBlockViews),
+    "requests": input_sweep(UnsignedRequestsAreRefused, SimilarRequestsAreExecuted),
 }
 LISTING_SWEEPS = {
     "camps": 10,
@@ -418,4 +455,5 @@ LISTING_SWEEPS = {
     "partitions": 15,
     "views": 35,
     "offers": 12,
+    "requests": 6,
 }

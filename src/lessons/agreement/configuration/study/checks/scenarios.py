@@ -202,6 +202,13 @@ SWEEPS = {
     ),
     "calm": minimal_checks.CALM_SWEEP,
     "canary": minimal_checks.CANARY_SWEEP,
+    "late_crashes": minimal_checks.TRIAL_SWEEP,
 }
 SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("*")
-LISTING_SWEEPS = {"minimal": 60, "calm": 5, "canary": 6, "minimal_syncs": 4}
+LISTING_SWEEPS = {
+    "minimal": 60,
+    "calm": 5,
+    "canary": 6,
+    "minimal_syncs": 4,
+    "late_crashes": 3,
+}

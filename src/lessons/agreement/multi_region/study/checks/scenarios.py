@@ -12,7 +12,7 @@ from lessons.agreement.multi_region import (
     RegionNode,
     RegionSession,
 )
-from lessons.agreement.multi_region.study import minimal_scenarios
+from lessons.agreement.multi_region.study import minimal_checks, minimal_scenarios
 from lessons.agreement.multi_region.study.checks import invariants
 from lessons.agreement.multi_region.study.checks.invariants import (
     NotOversold,
@@ -272,6 +272,7 @@ SWEEPS = {
         work=Succeeds("write"),
     ),
     "takeovers": Sweep(minimal_scenarios.rival_takeovers, 4.0, work=Changes("epoch")),
+    "minimal_values": minimal_checks.VALUE_SWEEP,
 }
 SWEEPS["minimal_syncs"] = Sweep(
     minimal_scenarios.failovers,
@@ -285,4 +286,5 @@ LISTING_SWEEPS = {
     "wrong_clocks": 15,
     "takeovers": 8,
     "minimal_syncs": 6,
+    "minimal_values": 4,
 }
