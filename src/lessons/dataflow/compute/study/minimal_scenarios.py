@@ -14,6 +14,7 @@ from lessons.check import (
     log_uniform,
     with_mixin,
 )
+from lessons.check.salted_hashes import in_process
 from lessons.check.sweeps.liveness import eventually, finish_plan
 from lessons.dataflow.compute.study.checks import invariants
 from lessons.dataflow.compute.study.checks.invariants import (
@@ -154,19 +155,21 @@ def job(
     faults: str = "",
     *,
     maps: int = 4,
+    lines: Sequence[str] = VERSE,
     reducers: int = 2,
     speculation: bool = False,
     seed: int | str = 1,
     network: Link = STEADY,
     **options: Any,
 ) -> Simulation:
-    """Build a cluster that counts the words of the sample verse.
+    """Build a cluster that counts the words of a text, by default the sample verse.
 
     Args:
         design: The class of the master.
         durations: For each worker, the seconds that a task takes.
         faults: A fault script.
-        maps: The number of map tasks. Each reads one line of the repeated verse.
+        maps: The number of map tasks. Each reads one line of the repeated text.
+        lines: The text.
         reducers: The number of reduce tasks.
         speculation: Whether stragglers get backup attempts.
         seed: The seed of the simulation.
@@ -179,7 +182,7 @@ def job(
     sim.add(
         "master",
         with_mixin(design, WatchedMaster),
-        splits=[VERSE[number % len(VERSE)] for number in range(maps)],
+        splits=[lines[number % len(lines)] for number in range(maps)],
         reducers=reducers,
         **options,
     )
@@ -220,6 +223,12 @@ def random_faults(seed: int, design: type[Master] = Master) -> Simulation:
     return sim
 
 
+def random_lines(rng: Random) -> list[str]:
+    """Draw four lines, which may be empty or repeat a word."""
+    words = VERSE[0].split()
+    return [" ".join(rng.choices(words, k=rng.choice((0, 3, 8, 8)))) for _ in range(4)]
+
+
 def lost_workers(seed: int) -> Simulation:
     """Workers restart, crash for good or are cut off, in any phase of the job.
 
@@ -234,6 +243,7 @@ def lost_workers(seed: int) -> Simulation:
         Master,
         durations,
         maps=maps,
+        lines=random_lines(Random(f"lines {seed}")),
         reducers=reducers,
         speculation=seed % 2 == 0,
         seed=seed,
@@ -269,26 +279,13 @@ def SameWordSameReducer(rng: Random) -> str | None:
     """
     line = rng.choice(VERSE)
     reducers = rng.randint(2, 5)
-    names = run_map.__globals__
-    if "hash" in names:  # The listing has its own function of that name.
-        return None
 
-    def in_process(salt: str) -> set[tuple[str, int]]:
-        def salted(value: object) -> int:
-            if isinstance(value, tuple):
-                return hash(tuple(map(salted, value)))
-            if isinstance(value, int | float):
-                return hash(value)
-            return Random(f"{salt} {value!r}").getrandbits(63)
-
-        names["hash"] = salted
-        try:
+    def destinations(worker: str) -> set[tuple[str, int]]:
+        with in_process(worker, run_map):
             partitions = enumerate(run_map(line, reducers))
-        finally:
-            del names["hash"]
         return {(word, index) for index, pairs in partitions for word, _ in pairs}
 
-    if moved := in_process("w1") - in_process("w2"):
+    if moved := destinations("w1") - destinations("w2"):
         word, index = min(moved)
         return f"one worker sends “{word}” to r{index}, and another does not"
     return None

@@ -23,7 +23,13 @@ from lessons.dataflow.event_processing.study.minimal_scenarios import (
     ProducingSource,
     WatchedStage,
 )
-from lessons.minimal.event_processing import BoundedQueue, ExpiringQueue, Policy, Stage
+from lessons.minimal.event_processing import (
+    BoundedQueue,
+    ExpiringQueue,
+    Policy,
+    Source,
+    Stage,
+)
 from lessons.sim import Simulation
 
 POLICIES: tuple[Policy, ...] = ("reject", "drop newest", "drop oldest")
@@ -84,6 +90,33 @@ def EventsArriveInOrder(sim: Simulation) -> Iterator[str]:
         yield f"the source accepted {accepted}, but the archive has {stored}"
 
 
+@invariant("The sink receives the operator's result for each event, in order.")
+def ResultsReachTheSink(rng: Random) -> Iterator[str]:
+    """Let a stage subtract 1 from events, some of which are equal."""
+    events = rng.choices(range(3), k=6)
+    stored: list[int] = []
+    sim = Simulation(rng.randrange(1000))
+    sim.add("source", Source, downstream="transform", queue=partial(BoundedQueue, 8))
+    add_stage = partial(sim.add, capacity=rng.randint(1, 3), service_time=0.01)
+    add_stage(
+        "transform",
+        Stage,
+        upstream="source",
+        downstream="sink",
+        operator=lambda event: event - 1,
+    )
+    add_stage(
+        "sink", Stage, upstream="transform", downstream=None, operator=stored.append
+    )
+    sim.run(0.01)
+    source = cast(Source, sim.node("source"))
+    for number, event in enumerate(events):
+        source.after(number / 100, source.submit, event)
+    sim.run(2.0)
+    if stored != [event - 1 for event in events[: len(stored)]]:
+        yield f"a stage should subtract 1 from {events}, but the sink gets {stored}"
+
+
 def used_queue(rng: Random) -> Iterator[tuple[BoundedQueue, str, object, object]]:
     """Make random calls. Yield the queue, each call, its result and the right one."""
     capacity = rng.randint(1, 5)
@@ -134,4 +167,5 @@ MINIMAL_SWEEP = Sweep(
     work=Changes("has"),
     asynchronous=True,
 )
+OPERATOR_SWEEP = input_sweep(ResultsReachTheSink)
 QUEUE_SWEEP = input_sweep(EventsAreAccountedFor, QueuesFollowTheirPolicy)

@@ -161,6 +161,7 @@ def trial(seed: int, sharded: bool = False) -> Simulation:
     """Draw the workers, their shares and the plan, with loss, pauses and partitions."""
     rng = Random(seed)
     data = tuple(rng.sample(MANY + FEW, rng.randint(1, 14)))
+    data += data[:1] * (seed % 3)  # Two rows may be equal.
     plan = Plan(data, rng.randint(2, 7), rng.randint(1, 9), 0.3, rng.randrange(100))
     shares = [rng.randint(1, 4) for _ in range(rng.randint(1, 5))]
     link = Link(LogNormal(0.005, 1.0), loss=0.05, duplicate=0.05)

@@ -4,6 +4,7 @@ from __future__ import annotations
 
 from collections.abc import Iterator
 from dataclasses import dataclass
+from itertools import product
 from random import Random
 from string import ascii_lowercase, ascii_uppercase
 from typing import Any
@@ -173,6 +174,22 @@ def StaleFetchesAreIgnored(rng: Random) -> Iterator[str]:
         )
 
 
+@invariant("Each record has its own offset, even if another has the same value.")
+def EqualValuesAreKept(rng: Random) -> Iterator[str]:
+    """Only the producer and the sequence number tell a retry from a new record."""
+    run = Scripted(Broker, ("alice", "bob", CONTROLLER), "b1")
+    run.node.adopt(PartitionState(1, "b1", ("b1",)))
+    offsets: dict[int, str] = {}
+    for sequence, producer in product(range(3), ("alice", "bob")):
+        record = Record(rng.choice(("", "A")), producer, sequence)
+        reply = run.send(Produce(record), producer)
+        if isinstance(reply, Ack):
+            name = f"{producer.title()}'s record {sequence}"
+            if (first := offsets.setdefault(reply.offset, name)) != name:
+                yield f"{first} and {name} are acknowledged at offset {reply.offset}"
+
+
+VALUE_SWEEP = input_sweep(EqualValuesAreKept)
 FETCH_SWEEP = input_sweep(StaleFetchesAreIgnored)
 PHASES_SWEEP = Sweep(
     failing_brokers,

@@ -8,6 +8,7 @@ from random import Random
 from typing import Any
 
 from lessons.check import invariant, log_uniform, variant
+from lessons.check.salted_hashes import in_process
 from lessons.dataflow.stream_processing.study.checks import invariants
 from lessons.dataflow.stream_processing.study.checks.invariants import (
     CORE_INVARIANTS,
@@ -24,6 +25,7 @@ from lessons.minimal.stream_processing import (
     Source,
     Task,
     WindowCounter,
+    counter_for,
 )
 from lessons.sim import (
     Constant,
@@ -190,6 +192,19 @@ class NoDuplicateOutput(invariants.NoDuplicateOutput):
         return super().__call__(state)
 
 
+@invariant("Every source sends a key to the same counter.")
+def SameKeySameCounter(rng: Random) -> str | None:
+    """The simulated sources share one process, so no run of a job would show this."""
+    key = f"page {rng.randrange(100)}"
+    owners = set()
+    for source in SOURCES:
+        with in_process(source, counter_for):
+            owners.add(counter_for(key))
+    if len(owners) > 1:
+        return f"sources in separate processes send “{key}” to different counters"
+    return None
+
+
 def random_log(rng: Random) -> Log:
     """Draw up to three seconds of clicks, some late and many at a window's edge."""
     max_delay = rng.choice((0, 300, 700, 2000))
@@ -200,6 +215,8 @@ def random_log(rng: Random) -> Log:
         time = max(0, now - rng.choice((0, rng.randint(0, max_delay))))
         page = rng.choice((*PAGES, "help"))
         log.append((pace * now / 1000, Record(page, time - time % grain)))
+        if now % 8 == 0:  # A click that is in the log twice counts twice.
+            log.append(log[-1])
     return log
 
 

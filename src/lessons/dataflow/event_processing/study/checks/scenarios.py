@@ -190,5 +190,6 @@ SWEEPS = {
     "inputs": INPUT_SWEEP,
     "stop": Sweep(random_stop, 2.0, PipelineRecovers, work=Changes("stopped")),
     "minimal_queues": minimal_checks.QUEUE_SWEEP,
+    "minimal_operators": minimal_checks.OPERATOR_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 120, "minimal_queues": 100}
+LISTING_SWEEPS = {"minimal": 120, "minimal_queues": 100, "minimal_operators": 5}

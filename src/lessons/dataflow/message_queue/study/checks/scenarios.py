@@ -33,6 +33,7 @@ from lessons.dataflow.message_queue.study.checks.workload import (
 from lessons.dataflow.message_queue.study.minimal_checks import (
     FETCH_SWEEP,
     PHASES_SWEEP,
+    VALUE_SWEEP,
 )
 from lessons.dataflow.message_queue.study.minimal_scenarios import (
     AtLeastOnce,
@@ -240,6 +241,7 @@ SWEEPS = {
     ),
     "minimal_phases": PHASES_SWEEP,
     "minimal_fetches": FETCH_SWEEP,
+    "minimal_values": VALUE_SWEEP,
     "minimal_races": Sweep(race, 1.8, (AtLeastOnce, SurvivesAnotherCrash)),
     "two_replicas": Sweep(
         two_replicas,
@@ -262,4 +264,5 @@ LISTING_SWEEPS = {
     "consumer": 8,
     "minimal_syncs": 8,
     "minimal_fetches": 3,
+    "minimal_values": 3,
 }

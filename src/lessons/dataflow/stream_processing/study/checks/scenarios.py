@@ -12,7 +12,7 @@ from lessons.agreement.configuration import ConfigServer
 from lessons.agreement.locks import LockServer
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Sweep, invariant, variant
+from lessons.check import Sweep, input_sweep, invariant, variant
 from lessons.check.sweeps.work import sent
 from lessons.dataflow.message_queue import Broker
 from lessons.dataflow.stream_processing import (
@@ -308,8 +308,9 @@ SWEEPS = {
     ),
     "resubmitted": Sweep(resubmitted, TRIAL, AllResultsArrive),
     "idle_phone": Sweep(random_silence, 4.5, WindowsClose),
+    "minimal_inputs": input_sweep(minimal_scenarios.SameKeySameCounter),
 }
 SWEEPS["minimal_syncs"] = replace(
     SWEEPS["minimal"], final_checks=(EpochsAreNotReused, *SWEEPS["minimal"].checks)
 ).crashing_before_sync("*")
-LISTING_SWEEPS = {"minimal": 60, "minimal_syncs": 3}
+LISTING_SWEEPS = {"minimal_inputs": 10, "minimal": 60, "minimal_syncs": 3}
