@@ -5,10 +5,10 @@ from __future__ import annotations
 from collections.abc import Callable, Iterable, Iterator
 from inspect import unwrap
 from random import Random
-from types import FunctionType
 from typing import Any
 
 from lessons.check import input_sweep, invariant
+from lessons.check.salted_hashes import in_process
 from lessons.minimal.hash_ring import Ring, modulo_owner, stable_hash
 from lessons.partitioning.hash_ring.hashing import Key, bytes_of
 from lessons.partitioning.hash_ring.placement import Member, Placement
@@ -79,11 +79,11 @@ def deterministic(rng: Random, build: Build = MinimalPlacement) -> Iterator[str]
             return
     if found := invariants.deterministic(one.owners(keys), other.owners(keys), keys):
         yield f"with {weights(one)}, added in opposite orders, {found}"
-    # A browser cannot start a second process, so give a copy another built-in hash.
-    here = unwrap(stable_hash)
-    names = {**here.__globals__, "hash": lambda value: hash((value, "salt"))}
-    elsewhere = FunctionType(here.__code__, names, argdefs=here.__defaults__)
-    if elsewhere(keys[0]) != here(keys[0]):
+    # A browser cannot start a second process, so imitate one.
+    uncached = unwrap(stable_hash)
+    with in_process("elsewhere", uncached):
+        elsewhere = uncached(keys[0])
+    if elsewhere != uncached(keys[0]):
         yield f"stable_hash({keys[0]!r}) differs from one process to the next"
 
 
