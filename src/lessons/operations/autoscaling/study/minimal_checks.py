@@ -70,7 +70,9 @@ def decisions(rng: Random, scaler: Autoscaler) -> Iterator[tuple[int, Metrics, i
     count = rng.randint(scaler.min_replicas, scaler.max_replicas)
     now = rng.randrange(1000)
     for _ in range(rng.randint(1, 25)):
-        metrics = Metrics((rng.choice((0, rng.randint(0, 100))),) * count)
+        cpu = rng.choice((0, rng.randint(0, 100)))
+        pending = rng.choice((0, rng.randrange(max(1, count))))
+        metrics = Metrics((cpu,) * (count - pending), pending)
         count = scaler.decide(metrics, now)
         yield now, metrics, count
         now += rng.choice((5, 15, 15, 60))

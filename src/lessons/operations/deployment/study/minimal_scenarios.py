@@ -8,7 +8,7 @@ from random import Random
 
 from lessons.check import log_uniform
 from lessons.minimal import deployment as minimal
-from lessons.minimal.deployment import Desired, Request, Routing, Start, Stop
+from lessons.minimal.deployment import Desired, Report, Request, Routing, Start, Stop
 from lessons.node import Client, TimedOut
 from lessons.operations.deployment.study.checks.invariants import (
     CapacityMaintained,
@@ -201,3 +201,28 @@ def RolloutConverges(sim: Simulation) -> str | None:
         if sim.violation:  # Time has stopped.
             return str(sim.violation)
     return differs_from_desired(sim, *goal)
+
+
+def FleetGrows(sim: Simulation) -> str | None:
+    """If there is a spare host, Alice can add a replica of the same version."""
+    alice = node_of(sim.world, "alice")
+    fewest, most = alice.promised
+    if len(list(sim.state.watching("runs"))) <= most:
+        return None
+    alice.desired = replace(alice.desired, replicas=alice.desired.replicas + 1)
+    alice.promised = fewest, most + 1
+    sim.faults.ask("alice", "deploy", [alice.desired.version])
+    return RolloutConverges(sim)
+
+
+def RolloutBegins(rng: Random) -> str | None:
+    """If one of the two bounds is positive, an outdated fleet gets a command."""
+    replicas = rng.randint(1, 3)
+    unavailable = rng.randint(0, replicas)
+    surge = rng.randint(0 if unavailable else 1, 1)
+    desired = Desired("v2", replicas, surge, unavailable)
+    reports = [Report("v1", "ready")] * replicas + [Report("", "stopped")] * surge
+    observed = {f"n{number}": each for number, each in enumerate(reports, 1)}
+    if minimal.plan(desired, observed):
+        return None
+    return f"every instance runs v1, but there is no command for {desired}"

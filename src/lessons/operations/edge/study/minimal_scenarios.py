@@ -6,7 +6,7 @@ from functools import partial
 from random import Random
 from typing import Any, ClassVar
 
-from lessons.check import log_uniform, variant
+from lessons.check import invariant, log_uniform, variant
 from lessons.check.sweeps.liveness import eventually
 from lessons.minimal.edge import KEEP_ALIVE, MAX_PACKET_ID, Cloud, Device, Packet
 from lessons.operations.edge.study.checks import invariants
@@ -184,6 +184,27 @@ def AllReadingsDelivered(sim: Simulation) -> str | None:
     check = partial(invariants.AllReadingsDelivered, sim)
     eventually(sim, lambda: not check(), 10 + 40 * KEEP_ALIVE, every=0.25)
     return check()
+
+
+@invariant("A reading is delivered whatever its value, even if it repeats another.")
+def ValuesDoNotMatter(rng: Random) -> str | None:
+    """The other runs number their readings, but a real sensor can report anything."""
+    qos = rng.choice((1, 2))
+    values = rng.choices((-1, 0, 1), k=6)
+    sim = link(qos=qos, readings=0, invariants=())
+    sim.run(0.01)
+    sensor: Any = sim.node(SENSOR)
+    for time, value in zip(sorted(rng.random() for _ in values), values, strict=True):
+        sensor.after(time, sensor.publish, value)
+    sim.run(1.1)
+    if AllReadingsDelivered(sim):  # The other runs report a stall.
+        return None
+    delivered = list(sim.state[CLOUD].delivered)
+    remaining = iter(delivered)  # At QoS 1, there may be duplicates in between.
+    is_complete = all(value in remaining for value in values)
+    if is_complete and (qos == 1 or delivered == values):
+        return None
+    return f"at QoS {qos}, the readings {values} are delivered as {delivered}"
 
 
 def ShadowConverges(sim: Simulation, keep_alives: int = 40) -> str | None:

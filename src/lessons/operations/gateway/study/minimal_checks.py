@@ -6,9 +6,11 @@ from random import Random
 from typing import Any
 
 from lessons.check import Succeeds, Sweep, input_sweep, invariant
+from lessons.check.sweeps.work import sent
 from lessons.minimal.gateway import (
     ATTEMPT_TIMEOUT,
     CircuitBreaker,
+    HttpRequest,
     TokenBucket,
     Upstream,
     find_service,
@@ -21,6 +23,7 @@ from lessons.operations.gateway.study.checks.workload import SHOP, USERS
 from lessons.operations.gateway.study.minimal_scenarios import (
     FAULTY_PAGE,
     SERVERS,
+    Server,
     Users,
     faulty_shop,
     small_shop,
@@ -250,6 +253,30 @@ def LimitsAreSeparate(sim: Simulation) -> str | None:
     return None
 
 
+def two_services(seed: int) -> Simulation:
+    """Half of the shop's requests fail, while a healthy service gets many more."""
+    rng = Random(seed)
+    routes = {"/shop": SHOP, "/search": "search"}
+    services = {SHOP: SERVERS, "search": ("s5",)}
+    sim = small_shop(seed, utilization=0, routes=routes, services=services)
+    sim.add("s5", Server)
+    for _ in range(60):
+        path = rng.choice(("/shop", FAULTY_PAGE, "/search", "/search", "/search"))
+        sim.at(rng.uniform(0.1, 6.0)).ask(USERS, "request", [path, "GET", 2.0])
+    return sim
+
+
+@invariant("Each service gets at most 1.2 calls per request, plus 3 every 10 seconds.")
+def RetriesWithinBudget(sim: Simulation) -> str | None:
+    """Count the shop's calls alone. The run must last for less than 10 seconds."""
+    calls = [each.message for each in sent(sim, HttpRequest) if each.to in SERVERS]
+    requests = len({call.query for call in calls})
+    if len(calls) > 1.2 * requests + 3 + ROUNDING:
+        return f"the shop's servers get {len(calls)} calls for {requests} requests"
+    return None
+
+
+SERVICES_SWEEP = Sweep(two_services, 8.0, RetriesWithinBudget, work=Succeeds("GET"))
 NEIGHBOUR_SWEEP = Sweep(greedy_neighbour, 3.0, LimitsAreSeparate, work=Succeeds("GET"))
 FAULTS_SWEEP = Sweep(
     faulty_shop,

@@ -38,13 +38,14 @@ class Server(Node):
     def start(self) -> None:
         self.queue = 0
         self.broken = False
+        self.error_status = 500
         self.worker = Lock()
         self.service_time = Exponential(SERVICE_TIME).sampler(self.rng)
 
     async def on_http_request(self, gateway: str, request: HttpRequest) -> None:
         """Queue a call, or fail it at once if the server is broken."""
         if self.broken:
-            self.reply(HttpResponse(500))
+            self.reply(HttpResponse(self.error_status))
             return
         deadline = self.monotonic + request.timeout
         self.queue += 1
@@ -54,8 +55,9 @@ class Server(Node):
                 self.reply(HttpResponse(ERROR_PAGES.get(request.path, 200)))
         self.queue -= 1
 
-    def ask_fail(self) -> None:
-        """Answer every call at once with status 500."""
+    def ask_fail(self, status: int = 500) -> None:
+        """Answer every call at once with an error status."""
+        self.error_status = status
         self.broken = True
 
     def ask_recover(self) -> None:
@@ -129,24 +131,20 @@ def small_shop(
     sim = Simulation(seed, network=Link(Constant(0.001)), invariants=INVARIANTS)
     rate = utilization * len(SERVERS) / SERVICE_TIME
     sim.add(USERS, Users, gateways=("g1",), rate=rate)
-    sim.add(
-        "g1",
-        with_mixin(design, WatchedGateway),
-        routes={"/shop": SHOP},
-        services={SHOP: SERVERS},
-        **settings,
-    )
+    settings = {"routes": {"/shop": SHOP}, "services": {SHOP: SERVERS}} | settings
+    sim.add("g1", with_mixin(design, WatchedGateway), **settings)
     sim.add(SERVERS, Server)
     return sim
 
 
 def faulty_shop(seed: int, design: type[Gateway] = Gateway) -> Simulation:
-    """Send 30 mixed requests in 4 s, with some broken servers and random faults."""
+    """Send 31 mixed requests in 4 s, with some broken servers and random faults."""
     sim = small_shop(seed, design=design, utilization=0, rate=LIMIT.rate, burst=3)
     rng = sim.world.rng_for("requests")
     broken = rng.sample(SERVERS, rng.choice((1, 2, 3, 3, 3, 4)))
+    extras = sim.world.rng_for("extras")
     for server in broken:
-        sim.at(0.01).ask(server, "fail")
+        sim.at(0.01).ask(server, "fail", [extras.choice((500, 502, 503, 504))])
     sim.at(rng.uniform(1.0, 3.0)).ask(broken[0], "recover")
     sim.at(rng.uniform(1.0, 3.0)).step_clock("g1", rng.uniform(-5.0, 5.0))
     for _ in range(30):
@@ -155,6 +153,7 @@ def faulty_shop(seed: int, design: type[Gateway] = Gateway) -> Simulation:
         timeout = round(log_uniform(rng, 0.02, 3.0), 3)
         time = round(rng.uniform(0.1, 4.0), 3)
         sim.at(time).ask(USERS, "request", [path, method, timeout])
+    sim.at(extras.uniform(0.1, 4.0)).ask(USERS, "request", ["/shop", "GET", 0.0])
     outage = log_uniform(rng, 0.1, 2.0)
     faults = Nemesis(("crash", "pause", "partition"), every=0.8, duration=outage)
     sim.inject_random_faults(faults, 4.0)

@@ -3,9 +3,8 @@
 from __future__ import annotations
 
 from collections.abc import Callable, Iterator
-from itertools import product
 from random import Random
-from typing import cast
+from typing import Any, cast
 
 from lessons.check import Sweep, invariant, log_uniform
 from lessons.check.sweeps.liveness import eventually
@@ -29,14 +28,18 @@ CHANGES_END = 420  # Seconds.
 
 
 def random_loads(seed: int, network: Link) -> Simulation:
-    """Draw the rule's duration, changes of load, and silences."""
+    """Draw the rule's duration, the group wait, changes of load, and silences."""
     rng = Random(seed)
     duration = rng.choice((0, 30, 45, 60, 120))
-    sim = cluster("0 a load 95", for_duration=duration, seed=seed, network=network)
+    # A group may wait for longer than the interval between two pushes.
+    settings: dict[str, Any] = rng.choice(({}, {}, {}, {"group_wait": 45}))
+    sim = cluster(
+        "0 a load 95", for_duration=duration, seed=seed, network=network, **settings
+    )
     for _ in range(rng.randint(1, 10)):
         load = [rng.choice((10, 95))]
         sim.at(rng.uniform(0, CHANGES_END)).ask(rng.choice("ab"), "load", load)
-    for host in rng.sample("ab", rng.randint(0, 2)):
+    for host in rng.choices("ab", k=rng.randint(0, 4)):
         silence = [host, log_uniform(rng, 30, 400)]
         sim.at(rng.uniform(0, 300)).ask("alice", "silence", silence)
     if rng.random() < 0.3:
@@ -122,15 +125,22 @@ def SilencesAreRespected(sim: Simulation) -> Iterator[str]:
         for each in sim.trace.only(Delivered)
         if isinstance(each.message, Silence)
     ]
+
+    def is_muted(target: str, begin: float, end: float) -> bool:
+        own = [(at, each.until) for at, each in silences if each.target == target]
+        earlier = [until for at, until in own if at < begin]
+        # Each silence replaces the previous one, and so may shorten it.
+        later = [until for at, until in own if begin <= at <= end]
+        return bool(earlier) and end < min([earlier[-1], *later])
+
     pushed: dict[Alert, float] = {}
     for event in sent(sim, Push, Notification):
         match event.message:
             case Push(firing=firing):
                 pushed = dict.fromkeys(firing, event.time) | pushed
             case Notification(firing=firing):
-                for alert, (begin, silence) in product(firing, silences):
-                    is_during = begin < pushed[alert] and event.time < silence.until
-                    if is_during and alert.target == silence.target:
+                for alert in firing:
+                    if is_muted(alert.target, pushed[alert], event.time):
                         yield f"{alert.rule} {alert.target} is sent while it is muted"
 
 

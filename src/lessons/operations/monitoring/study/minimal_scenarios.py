@@ -135,6 +135,7 @@ def cluster(
     threshold: float = 80,
     seed: int = 1,
     network: Link = STEADY,
+    **settings: float,
 ) -> Simulation:
     """Build hosts a and b, a monitor, a notifier and Alice.
 
@@ -146,6 +147,7 @@ def cluster(
         threshold: The percentage above which a load is high.
         seed: The random seed.
         network: The model of every link.
+        **settings: Further arguments for the notifier.
     """
     high = Rule(
         "HighLoad", lambda samples: samples.get("load", 0) > threshold, for_duration
@@ -154,7 +156,7 @@ def cluster(
     sim = Simulation(seed, network=network, invariants=invariants)
     sim.add(("a", "b"), Host)
     sim.add("monitor", monitor, targets=("a", "b"), rules=(minimal.TARGET_DOWN, high))
-    sim.add("notifier", notifier, receiver="alice")
+    sim.add("notifier", notifier, receiver="alice", **settings)
     sim.add("alice", Engineer)
     sim.apply(script(events))
     return sim

@@ -50,7 +50,7 @@ def random_faults(seed: int, design: type[Scheduler] = Scheduler) -> Simulation:
 
 
 def random_demands(seed: int) -> Simulation:
-    """Two users compete for a worker of any shape, with tasks of any shape."""
+    """Several users compete for a worker of any shape, with tasks of any shape."""
     rng = Random(seed)
     scale = rng.choice((1, 1, 4))  # So equal amounts need not be equal fractions.
     tasks = []
@@ -58,6 +58,8 @@ def random_demands(seed: int) -> Simulation:
         cores, memory = rng.choices((1, 1, 1, 2, 3, 4), k=2)
         tasks += batch(user, cores, scale * memory, 20)
     worker = (rng.randint(18, 30), scale * rng.randint(18, 30))
+    if rng.random() < 0.3:
+        tasks += batch("carol", rng.randint(1, 2), scale * rng.randint(1, 2), 20)
     return cluster(tasks, [worker], seed=seed, invariants=(*SAFETY, SharingIncentive))
 
 
@@ -113,10 +115,10 @@ def UrgentTasksRun(rng: Random) -> Iterator[str]:
         task = Task(
             f"t{number}",
             "bob",
-            rng.randint(1, 4),
-            rng.randint(1, 4),
+            rng.randint(0, 4),
+            rng.randint(0, 4),
             1.0,
-            rng.randrange(3),
+            rng.randint(-1, 1),
         )
         scheduler.on_task("bob", task)
         for victim in scheduler.victims(task, "w1"):

@@ -165,7 +165,8 @@ def churn(seed: int) -> Simulation:
     sim.at(last_start).restart(crashed)
     sim.at(last_start + rng.uniform(0, 20)).crash(crashed)
     for name in rng.choices(unsteady, k=rng.randint(4, 16)):
-        sim.at(rng.uniform(10, 70)).ask(name, "toggle_database")
+        # An instance may already be unhealthy when it starts.
+        sim.at(rng.uniform(0, 70)).ask(name, "toggle_database")
     start = rng.uniform(10, 40)
     end = start + log_uniform(rng, 10, 200)
     if seed % 2:

@@ -65,7 +65,7 @@ def SamplesAreNested(rng: Random) -> Iterator[str]:
 @invariant("Tail sampling keeps failed and sampled traces, with their adjusted counts.")
 def FailedTracesAreKept(rng: Random) -> Iterator[str]:
     """Deliver all spans of a trace within the decision wait."""
-    percent = rng.choice((0, 10, 50, 100))
+    percent = rng.choice((0, rng.randint(1, 49), rng.randint(50, 99), 100))
     sim = Simulation(rng.getrandbits(32))
     sim.add("collector", TailCollector, percent=percent, wait=2.0)
     sim.run(0.1)

@@ -350,11 +350,16 @@ def unreachable_collector(seed: int) -> Simulation:
 
 @invariant("A span is a child of its caller's span, and has a true outcome.")
 def SpansDescribeCalls(sim: Simulation) -> Iterator[str]:
-    """Compare the finished spans with the chain of services."""
+    """Compare the finished and the stored spans with the chain of services."""
     callers = {callee: caller for caller, callee in pairwise(CHAIN)} | {MAIL: "orders"}
     services = live_nodes(sim.world, WatchedService)
     outcomes = [each for service in services for each in service.outcomes]
     by_id = {span.context.span_id: span for span, _ in outcomes}
+    for collector in live_nodes(sim.world, WatchedCollector):
+        stored = [span for spans in collector.store.values() for span in spans.values()]
+        for span in stored:
+            if original := by_id.get(span.context.span_id):
+                outcomes.append((span, original.ok))
     for span, ok in outcomes:
         name = f"the span of {span.service} for request {span.request}"
         if span.duration <= 0 or span.ok != ok:

@@ -7,7 +7,7 @@ from contextlib import suppress
 from itertools import combinations
 from random import Random
 
-from lessons.check import Sweep, invariant, log_uniform
+from lessons.check import Sweep, input_sweep, invariant, log_uniform
 from lessons.check.sweeps.early_sends import last_messages
 from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.work import sent
@@ -153,6 +153,41 @@ def ChargedOnce(sim: Simulation) -> Iterator[str]:
             yield f"one payment has the keys {one.key} and {other.key}"
 
 
+@invariant("Equal calls of an activity have different idempotency keys.")
+def EqualCallsAreDistinct(rng: Random) -> Iterator[str]:
+    """Pay the same amount several times, in a run without faults."""
+    count = rng.randint(2, 4)
+    keys = set()
+
+    async def instalments(flow: Flow, order: object) -> None:
+        for _ in range(count):
+            await flow.do("pay", 30)
+
+    async def record(worker: Node, key: str, amount: int) -> None:
+        keys.add(key)
+
+    sim = Simulation(rng.getrandbits(32))
+    sim.add("service", Service)
+    sim.add("w1", Worker, programs={"errands": instalments}, activities={"pay": record})
+    sim.add("alice", Merchant)
+    sim.at(0.01).ask("alice", "start", ["order"])
+    sim.run(0.02)
+    if not WorkflowsComplete(sim) and len(keys) < count:
+        yield f"{count} payments of $30 have only the keys {sorted(keys)}"
+
+
+@invariant("A recorded event never changes, not even its value or its time.")
+def EventsNeverChange(sim: Simulation) -> Iterator[str]:
+    """Compare whole events, because HistoryIsAppendOnly sees only kinds and names."""
+    recorded: dict[tuple[str, int], Event] = {}
+    for change in sim.trace.only(Changed):
+        for name, history in change.after.get("histories", {}).items():
+            for index, event in enumerate(history):
+                if (first := recorded.setdefault((name, index), event)) != event:
+                    yield f"in the history of {name}, {first} becomes {event}"
+                    return
+
+
 @invariant("An event that a worker has been shown survives a crash of the service.")
 def HistoriesAreDurable(sim: Simulation) -> Iterator[str]:
     """Compare each task with the history that the service recovers."""
@@ -172,7 +207,8 @@ SYNC_SWEEP = Sweep(
 ORDERS_SWEEP = Sweep(
     many_orders,
     FAULTS_END + 0.1,
-    (WorkflowsComplete, HistoryReplays, TimersWait, ChargedOnce),
+    (WorkflowsComplete, HistoryReplays, TimersWait, ChargedOnce, EventsNeverChange),
     aimed=True,
     asynchronous=True,
 )
+KEYS_SWEEP = input_sweep(EqualCallsAreDistinct)

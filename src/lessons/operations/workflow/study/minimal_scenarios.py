@@ -261,7 +261,10 @@ def random_deployment(seed: int) -> Simulation:
     sim = shop(seed=seed)
     rng = sim.world.rng_for("deployment")
     steps = rng.sample(STEPS.split(","), rng.randint(2, 4))
-    sim.at(rng.uniform(0.1, 3.0)).ask("alice", "deploy", [",".join(steps)])
+    time = rng.uniform(0.1, 3.0)
+    if rng.random() < 0.3:  # The new code ends where the old code continued.
+        steps = STEPS.split(",")[: rng.randint(1, 3)]
+    sim.at(time).ask("alice", "deploy", [",".join(steps)])
     return sim
 
 

@@ -10,7 +10,7 @@ from typing import Any
 from lessons.agreement.locks import LockServer
 from lessons.agreement.raft import RaftConfig
 from lessons.agreement.replicated_kv import Limits
-from lessons.check import Sweep
+from lessons.check import Sweep, input_sweep
 from lessons.operations.deployment import (
     BlueGreen,
     CanarySteps,
@@ -248,7 +248,16 @@ SWEEPS = {
     "start_up": Sweep(early_release, TRIAL, settles),
 }
 SWEEPS["minimal_start_up"] = replace(
-    SWEEPS["minimal"], parameters={"from_start": True}, name="minimal_start_up"
+    SWEEPS["minimal"],
+    final_checks=(minimal_scenarios.RolloutConverges, minimal_scenarios.FleetGrows),
+    parameters={"from_start": True},
+    name="minimal_start_up",
 )
 SWEEPS["minimal_syncs"] = SWEEPS["minimal"].crashing_before_sync("controller")
-LISTING_SWEEPS = {"minimal": 45, "minimal_start_up": 25, "minimal_syncs": 3}
+SWEEPS["minimal_plans"] = input_sweep(minimal_scenarios.RolloutBegins)
+LISTING_SWEEPS = {
+    "minimal": 45,
+    "minimal_start_up": 25,
+    "minimal_syncs": 3,
+    "minimal_plans": 40,
+}

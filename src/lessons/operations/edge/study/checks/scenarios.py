@@ -4,7 +4,7 @@ from __future__ import annotations
 
 from typing import Any
 
-from lessons.check import Sweep, variant
+from lessons.check import Sweep, input_sweep, variant
 from lessons.operations.edge import CloudBroker, EdgeGateway, MqttClient, MqttSession
 from lessons.operations.edge.study import minimal_scenarios
 from lessons.operations.edge.study.checks.invariants import (
@@ -151,4 +151,5 @@ SWEEPS = {
 SWEEPS["minimal_syncs"] = Sweep(
     minimal_scenarios.only_readings, 4.1, minimal_scenarios.AllReadingsDelivered
 ).crashing_before_sync("cloud")
-LISTING_SWEEPS = {"minimal": 170, "minimal_syncs": 8}
+SWEEPS["minimal_values"] = input_sweep(minimal_scenarios.ValuesDoNotMatter)
+LISTING_SWEEPS = {"minimal": 170, "minimal_syncs": 8, "minimal_values": 10}

@@ -224,10 +224,12 @@ SWEEPS = {
     "minimal_inputs": minimal_checks.INPUT_SWEEP,
     "broken_server": Sweep(broken_server, 4.0, NoBlackHole, work=Succeeds("GET")),
     "inputs": INPUT_SWEEP,
+    "minimal_services": minimal_checks.SERVICES_SWEEP,
 }
 LISTING_SWEEPS = {
     "minimal_inputs": 100,
     "minimal": 60,
     "minimal_errors": 10,
     "minimal_neighbour": 3,
+    "minimal_services": 3,
 }

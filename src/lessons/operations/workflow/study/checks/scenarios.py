@@ -265,5 +265,12 @@ SWEEPS = {
     "inputs": input_sweep(only_the_same_code_replays),
     "orders": minimal_checks.ORDERS_SWEEP,
     "minimal_syncs": minimal_checks.SYNC_SWEEP,
+    "minimal_keys": minimal_checks.KEYS_SWEEP,
 }
-LISTING_SWEEPS = {"minimal": 30, "deployment": 20, "orders": 40, "minimal_syncs": 5}
+LISTING_SWEEPS = {
+    "minimal": 30,
+    "deployment": 20,
+    "orders": 40,
+    "minimal_syncs": 5,
+    "minimal_keys": 2,
+}
