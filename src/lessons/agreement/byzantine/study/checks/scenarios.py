@@ -444,8 +444,13 @@ SWEEPS = {
     "camps": Sweep(two_camps, until=0.1, work=Changes("received")),
     "partitions": Sweep(changing_network, until=1.0, work=Changes("log")),
     "views": Sweep(interrupted_views, 0.22, PREMISES, work=Changes("certified")),
-    "offers": input_sweep(PrimaryBeginsView, CertificatesMatch, ReplaysDoNotBlockViews),
-    "requests": input_sweep(UnsignedRequestsAreRefused, SimilarRequestsAreExecuted),
+    "offers": input_sweep(
+        PrimaryBeginsView,
+        CertificatesMatch,
+        ReplaysDoNotBlockViews,
+        UnsignedRequestsAreRefused,
+        SimilarRequestsAreExecuted,
+    ),
 }
 LISTING_SWEEPS = {
     "camps": 10,
@@ -455,5 +460,4 @@ LISTING_SWEEPS = {
     "partitions": 15,
     "views": 35,
     "offers": 12,
-    "requests": 6,
 }
