@@ -60,7 +60,9 @@ agreement/blockchain:
   naive.NeverReorganizes: [MostWork]
 agreement/byzantine:
   naive.MajorityQuorum: [UniquePrepared]
+  naive.TrustsRequests: [UnsignedRequestsAreRefused]
 agreement/configuration:
+  minimal_scenarios.NoFallback: [TrialsCatchLateCrashes]
   naive.ReadsStale: [settled]
   naive.most_specific_wins: [any_denial_overrides]
   naive.random_order: [servers_keep_their_order]
