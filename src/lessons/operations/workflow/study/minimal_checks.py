@@ -7,7 +7,7 @@ from contextlib import suppress
 from itertools import combinations
 from random import Random
 
-from lessons.check import Sweep, input_sweep, invariant, log_uniform
+from lessons.check import NotChecked, Sweep, input_sweep, invariant, log_uniform
 from lessons.check.sweeps.early_sends import last_messages
 from lessons.check.sweeps.liveness import eventually
 from lessons.check.sweeps.work import sent
@@ -177,15 +177,15 @@ def EqualCallsAreDistinct(rng: Random) -> Iterator[str]:
 
 
 @invariant("A recorded event never changes, not even its value or its time.")
-def EventsNeverChange(sim: Simulation) -> Iterator[str]:
+def EventsNeverChange(sim: Simulation) -> str | NotChecked | None:
     """Compare whole events, because HistoryIsAppendOnly sees only kinds and names."""
     recorded: dict[tuple[str, int], Event] = {}
     for change in sim.trace.only(Changed):
         for name, history in change.after.get("histories", {}).items():
             for index, event in enumerate(history):
                 if (first := recorded.setdefault((name, index), event)) != event:
-                    yield f"in the history of {name}, {first} becomes {event}"
-                    return
+                    return f"in the history of {name}, {first} becomes {event}"
+    return None if recorded else NotChecked("no event was recorded")
 
 
 @invariant("An event that a worker has been shown survives a crash of the service.")
