@@ -3,6 +3,7 @@
 import os
 from importlib import import_module
 from pathlib import Path
+from string import ascii_lowercase
 
 import pytest
 
@@ -147,6 +148,23 @@ def test_a_page_shows_the_rate_and_admits_a_miss():
     assert str(detection_of(first.naive)) in wrong_designs([first]).html()
     assert str(Detection(("three",), runs=200)) == "missed in 200 runs"
     assert str(Detection(())) == "not covered"
+
+
+@pytest.mark.parametrize("count", range(1, 13))
+def test_each_sweep_has_one_turn_in_every_round(count):
+    result = Detection(tuple(ascii_lowercase[:count]))
+    for first in range(0, 200, count):
+        turns = map(result.sweep_for, range(first, first + count))
+        assert tuple(sorted(turns)) == result.sweeps
+
+
+@pytest.mark.parametrize("count", range(2, 13))
+def test_each_sweep_gets_every_setting_that_it_chooses_by_seed(count):
+    result = Detection(tuple(ascii_lowercase[:count]))
+    turns = [result.sweep_for(seed) for seed in range(100 * count)]
+    for settings in range(2, 9):
+        tried = {(name, seed % settings) for seed, name in enumerate(turns)}
+        assert len(tried) == count * settings
 
 
 class Server(Node):

@@ -8,6 +8,7 @@ from __future__ import annotations
 import json
 from dataclasses import dataclass
 from pathlib import Path
+from random import Random
 from typing import Any
 
 from lessons.chapters import chapters, full_name
@@ -35,8 +36,16 @@ class Detection:
     ignored: tuple[str, ...] = ()
 
     def sweep_for(self, seed: int) -> str:
-        """Return the name of the sweep that runs a seed."""
-        return self.sweeps[seed % len(self.sweeps)]
+        """Return the name of the sweep that runs a seed.
+
+        Each sweep has one turn in a round, and the round's number seeds the choice of
+        the first. In a fixed order, one of two sweeps would get only even seeds, and
+        would never try a setting that its scenario chooses with ``seed % 2``.
+        """
+        count = len(self.sweeps)
+        round_number, turn = divmod(seed, count)
+        first = int(Random(round_number).random() * count)
+        return self.sweeps[(first + turn) % count]
 
     def __str__(self) -> str:
         if not self.sweeps:
