@@ -170,6 +170,19 @@ def test_a_challenge_is_not_won_on_another_naive_design(name: str, number: int) 
         assert "not about this naive design" in display["advice"]
 
 
+def test_a_design_is_naive_however_its_label_is_worded() -> None:
+    lab = copy(find("agreement/raft"))
+    lab.design_label = str.capitalize
+    lab.challenges = (replace(lab.challenges[0], goal=lambda view: True),)
+    session = Session(lab)
+    designs = play(session, do("challenge", number=1))["designs"]
+    del designs["options"][designs["selected"]]
+    other = designs["options"][-1]
+    assert other["tone"] == "pending"
+    switch = do("design", parameters=other["parameters"])
+    assert not play(session, switch, do("release"))["solved"]
+
+
 def test_the_remedy_replays_the_steps_that_solved_a_challenge() -> None:
     session = Session(find("agreement/multi_region"))
     solved = play(session, do("challenge", number=1), ask("move", "alice", 4))

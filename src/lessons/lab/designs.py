@@ -26,12 +26,18 @@ class Option(NamedTuple):
 
     label: str
     parameters: Parameters
+    naive: bool
     edit: bool = False
 
     def to_json(self) -> dict[str, Any]:
         """Describe the entry for the front end."""
-        tone = "pending" if NAIVE in self.label else "ok"
-        return {**self._asdict(), "tone": "new" if self.edit else tone}
+        tone = "pending" if self.naive else "ok"
+        return {
+            "label": self.label,
+            "parameters": self.parameters,
+            "edit": self.edit,
+            "tone": "new" if self.edit else tone,
+        }
 
 
 def has(parameters: Parameters, wanted: Parameters) -> bool:
@@ -44,6 +50,14 @@ def chapter_of(name: str) -> str:
     return "/".join(name.split("/")[:2])
 
 
+def selected(lab: BaseLab, run: Run) -> Option:
+    """Return the design that a run uses, apart from any edit of the reader's."""
+    for option in _options(lab, run):
+        if has(run.parameters, option.parameters):
+            return option
+    return _option(lab, {name: run.parameters[name] for name in _choices(lab)})
+
+
 def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
     """Describe the selector.
 
@@ -53,10 +67,7 @@ def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
     """
     choices = _choices(lab)
     options = list(_options(lab, run))
-    current = _option(lab, {name: run.parameters[name] for name in choices})
-    current = next(
-        (it for it in options if has(run.parameters, it.parameters)), current
-    )
+    current = selected(lab, run)
     if current not in options:  # Several choices differ from their defaults.
         options.append(current)
     if is_edited(chapter_of(lab.name)):
@@ -78,8 +89,7 @@ def is_other_mistake(lab: BaseLab, run: Run) -> bool:
         return False
     given = {**lab.defaults, **run.challenge.parameters}
     return any(
-        run.parameters[name] != given[name]
-        and lab.design_label(run.parameters[name]).startswith(NAIVE)
+        run.parameters[name] != given[name] and lab.is_naive(run.parameters[name])
         for name in _choices(lab)
     )
 
@@ -98,12 +108,12 @@ def _options(lab: BaseLab, run: Run) -> Iterator[Option]:
         # Here the mistake is a setting, such as the size of a quorum.
         given = {**lab.defaults, **challenge.parameters}
         naive = {name: given[name] for name in (*choices, *challenge.correct)}
-        yield Option(f"{NAIVE}{challenge.mistake}", naive)
+        yield Option(f"{NAIVE}{challenge.mistake}", naive, naive=True)
         if has(run.parameters, naive):
             defaults |= challenge.correct
     mistake = getattr(run.view, "unsafe_setting", "")
     if mistake and has(run.parameters, defaults):
-        yield Option(f"{NAIVE}{mistake}", run.parameters)
+        yield Option(f"{NAIVE}{mistake}", run.parameters, naive=True)
         defaults = dict(lab.defaults)
     yield _option(lab, defaults)
     for name, field in choices.items():
@@ -115,13 +125,14 @@ def _option(lab: BaseLab, parameters: Parameters) -> Option:
     labels = [lab.design_label(parameters[name]) for name in _choices(lab)]
     label = "; ".join(each for each in labels if each != CORRECT_LABEL)
     usual = COMPARISON_LABEL if lab.name.startswith("cases/") else CORRECT_LABEL
-    return Option(label or usual, parameters)
+    naive = any(lab.is_naive(parameters[name]) for name in _choices(lab))
+    return Option(label or usual, parameters, naive)
 
 
 def _edited(option: Option) -> Option:
     is_usual = option.label in (CORRECT_LABEL, COMPARISON_LABEL)
     base = "" if is_usual else f" + {option.label}"
-    return Option(f"Your edit{base}", option.parameters, edit=True)
+    return Option(f"Your edit{base}", option.parameters, option.naive, edit=True)
 
 
 def by_class(lab: BaseLab) -> dict[str, dict[str, Any]]:

@@ -436,7 +436,7 @@ class Session:
         """Describe which code runs, and what it has printed or raised."""
         unchanged = "" if error else self._unchanged
         selector = designs.selector(self.lab, self.run, self.runs_edit)
-        naive = designs.NAIVE in selector["options"][selector["selected"]]["label"]
+        naive = designs.selected(self.lab, self.run).naive
         edit = {"printed": self.printed.lines(), "unchanged": unchanged, "naive": naive}
         return {
             "designs": selector,
