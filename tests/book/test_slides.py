@@ -307,6 +307,34 @@ def test_a_remote_reaches_every_mark_run_and_answer_from_either_window(
     assert page.errors == [] and page.foreign == []
 
 
+def test_a_new_run_is_announced_and_opening_the_presenter_view_keeps_its_step(
+    page: Page, tmp_path: Path
+) -> None:
+    page.emulate_media(reduced_motion="reduce")
+    page.goto(excerpt(tmp_path, FIGURE_8).as_uri() + "#/2")
+    page.locator(".reveal.ready").wait_for()
+    first, second, _ = (run["marks"] for run in page.evaluate(RUNS))
+    for _ in first:
+        page.keyboard.press("PageDown")
+    spoken = page.locator(".lp-unseen[aria-live]").text_content()
+    assert spoken == f"Step 1 of {len(second)}. {second[0]['text']}"
+    step = page.evaluate("Reveal.getIndices().f")
+    with page.expect_popup() as opened:
+        page.keyboard.press("s")
+    preview = opened.value.frame_locator("#current-slide iframe")
+    preview.locator(f'.ready .present[data-fragment="{step}"]').wait_for()
+    assert page.evaluate("Reveal.getIndices().f") == step
+
+
+def test_a_labs_picture_has_the_font_for_which_it_was_laid_out(
+    page: Page, tmp_path: Path
+) -> None:
+    page.goto(excerpt(tmp_path, "ll-still").as_uri())
+    page.goto(page.locator("[data-lab] img").get_attribute("src") or "")
+    family = page.evaluate("document.rootElement.getAttribute('font-family')")
+    assert page.evaluate("font => document.fonts.load(font)", f"1em {family}")
+
+
 def test_paper_has_every_run_and_the_end_of_a_tall_exhibit(
     page: Page, tmp_path: Path
 ) -> None:

@@ -73,7 +73,7 @@
     const changesRun = player && player.mode !== run;
     if (changesRun) player.choose(run);
     const button = slide.querySelectorAll(STEPS)[caption];
-    if (!button || button.getAttribute("aria-current") === "step") return;
+    if (!button || (!changesRun && button.getAttribute("aria-current") === "step")) return;
     if (player && (jumps || changesRun)) player.scrub(player.story.steps[caption]);
     else button.click();
   }
@@ -207,6 +207,11 @@
       keyboardCondition: (event) => !event.defaultPrevented,
       plugins: [RevealNotes],
     });
+    // A preview loads the slide's first step, and would take the audience back there by reporting it.
+    if (Reveal.getConfig().postMessageEvents) {
+      Reveal.configure({ postMessageEvents: false });
+      Reveal.on("ready", () => Reveal.configure({ postMessageEvents: true }));
+    }
     const fitAll = () => document.querySelectorAll(".exhibit").forEach(fit);
     if (IS_PRINTED) return Reveal.on("pdf-ready", () => document.fonts.ready.then(fitAll));
     for (const event of ["ready", "slidechanged", "fragmentshown", "fragmenthidden"]) Reveal.on(event, showStep);

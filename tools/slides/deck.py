@@ -1,7 +1,7 @@
 """Turn a notebook into a reveal.js deck: one HTML file that needs no network."""
 
 import re
-from base64 import b64encode
+from base64 import b64decode, b64encode
 from codecs import BOM_UTF16_LE
 from functools import cache
 from html import escape, unescape
@@ -33,6 +33,7 @@ FONTS = {"IBM Plex Sans": "plex-sans.woff2", "IBM Plex Mono": "plex-mono.woff2"}
 #: A link to another page of the book, which a deck cannot rely on having beside it.
 RELATIVE_LINK = re.compile(r'<a [^>]*?href="(?!https?:)[^>]*>(.*?)</a>', re.DOTALL)
 IMAGE = re.compile(r'(?<=<img src=")(?!data:)[^"]*')
+LAB_PICTURE = re.compile(r'(<div data-lab="[^"]*"><img [^>]*;base64,)([^"]*)')
 BOOK = f"Distributed Systems from Scratch, in Python, version {__version__}"
 PAGE = """\
 <!doctype html>
@@ -84,6 +85,7 @@ def deck(path: Path, self_contained: bool = True, text: Path | None = None) -> s
         written = slides_of(notebook["cells"], minimal_of(path) or "")
         slides = RELATIVE_LINK.sub(r"\1", "".join(slide.html() for slide in written))
         slides = IMAGE.sub(lambda it: _embedded(it[0], source.parent), slides)
+        slides = LAB_PICTURE.sub(lambda it: it[1] + _with_font(it[2]), slides)
     except ValueError as error:
         raise ValueError(f"{source.name}: {error}") from None
     styles = '<link rel="stylesheet" href="deck.css">'
@@ -130,6 +132,20 @@ def _embedded(address: str, folder: Path) -> str:
     return f"data:{kind};base64,{b64encode(file.read_bytes()).decode()}"
 
 
+def _with_font(picture: str) -> str:
+    """Add the font to an SVG image in base64, which cannot use the page's fonts."""
+    style = f"<style>{_font_face('IBM Plex Sans')}".encode()
+    return b64encode(b64decode(picture).replace(b"<style>", style, 1)).decode()
+
+
+def _font_face(family: str) -> str:
+    data = b64encode((VENDOR / FONTS[family]).read_bytes()).decode()
+    return (
+        f'@font-face {{ font-family: "{family}"; font-weight: 100 700; '
+        f"src: url(data:font/woff2;base64,{data}); }}"
+    )
+
+
 @cache
 def _assets() -> dict[str, str]:
     """Return the styles and scripts that every deck contains."""
@@ -138,12 +154,7 @@ def _assets() -> dict[str, str]:
         return "\n".join(path.read_text(encoding="utf8") for path in paths)
 
     styles = formatters.HtmlFormatter(style="xcode").get_style_defs(".highlight")
-    for family, name in FONTS.items():
-        data = b64encode((VENDOR / name).read_bytes()).decode()
-        styles += (
-            f'@font-face {{ font-family: "{family}"; font-weight: 100 700; '
-            f"src: url(data:font/woff2;base64,{data}); }}"
-        )
+    styles += "".join(map(_font_face, FONTS))
     sheets = [VENDOR / "reveal.css", STATIC / "player.css", STATIC / "results.css"]
     reveal = [VENDOR / "reveal.js", VENDOR / "reveal-notes.js"]
     others = joined(*reveal, HERE / "deck.js")
