@@ -66,6 +66,7 @@ def assert_equals_its_replay(session: Session) -> None:
     assert json.loads(json.dumps(session.display(), allow_nan=False))["error"] is None
     state = from_text(json.dumps(run.state.to_json()))
     replayed = session.lab.open(state)
+    replayed.options.update(run.options)  # They belong to the display, not the state.
     stage = session.stage
     assert replayed.frame(stage).describe() == run.frame(stage).describe()
     if isinstance(run, SimulationRun):
