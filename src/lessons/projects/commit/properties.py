@@ -50,7 +50,7 @@ def _transactions(trace: Trace) -> dict[str, tuple[Change, ...]]:
     return {request.id: request.changes for _, request in sent(trace, Transact)}
 
 
-def _announcements(trace: Trace) -> Iterator[tuple[Sent, str, bool]]:
+def announcements(trace: Trace) -> Iterator[tuple[Sent, str, bool]]:
     """Yield each message that states a decision, its transaction and the decision."""
     for event in trace.only(Sent):
         match event.message:
@@ -62,7 +62,7 @@ def _announcements(trace: Trace) -> Iterator[tuple[Sent, str, bool]]:
 def Agreement(trace: Trace) -> Iterator[str]:
     """All Decision and Outcome messages of a transaction say the same."""
     first: dict[str, tuple[Sent, bool]] = {}
-    for event, id, commit in _announcements(trace):
+    for event, id, commit in announcements(trace):
         earlier, expected = first.setdefault(id, (event, commit))
         if commit != expected:
             yield (
@@ -79,7 +79,7 @@ def Validity(trace: Trace) -> Iterator[str]:
     for event, vote in sent(trace, Vote):
         if vote.yes:
             voted.setdefault((vote.id, event.node), event.index)
-    for event, id, commit in _announcements(trace):
+    for event, id, commit in announcements(trace):
         for change in transactions[id] if commit else ():
             if voted.get((id, change.participant), event.index) >= event.index:
                 yield f"{id} committed without a yes from {change.participant}"

@@ -11,10 +11,13 @@ from lessons.projects.commit.messages import (
     Status,
     Vote,
 )
+from lessons.projects.commit.properties import announcements
+from lessons.projects.progress import last_messages
 from lessons.trace import Sent, Trace
 from lessons.viz.draw import Box, Chip, Column, Content, Grid, Text
 
 SHOWN = 4  # The number of transactions.
+MESSAGES_SHOWN = 12
 CONTRADICTIONS = ({"commit", "abort"}, {"commit", "votes no"})
 #: For each transaction, the distinct pairs of a node and something that it has said.
 Statements = dict[str, list[tuple[str, str]]]
@@ -66,3 +69,19 @@ def _cell(name: str, said: list[tuple[str, str]]) -> Content:
             tones |= dict.fromkeys(pair, "failed")
     chips = [Chip(word, tone=tones.get(word)) for node, word in said if node == name]
     return Column(chips, gap=3) if chips else None
+
+
+def disputed_transaction(trace: Trace) -> Iterator[str]:
+    """List a transaction's messages at the nodes that announced opposite outcomes."""
+    first: dict[tuple[str, bool], str] = {}
+    for event, id, commit in announcements(trace):
+        first.setdefault((id, commit), event.node)
+        if (id, not commit) in first:
+            break
+    else:
+        return
+    yield f"Both outcomes of {id} were announced. These messages concern it."
+    for node in sorted({first[id, True], first[id, False]}):
+        yield from last_messages(
+            trace, node, lambda each: getattr(each, "id", None) == id, MESSAGES_SHOWN
+        )

@@ -14,12 +14,15 @@ from lessons.projects.log.messages import (
     Read,
 )
 from lessons.projects.log.properties import LOCATED, Place, Violation, claims
+from lessons.projects.observe import prefix
+from lessons.projects.progress import last_messages
 from lessons.projects.story import actor
 from lessons.projects.testbed import ADVERSARY
 from lessons.trace import Faulted, Noted, Sent, Trace, TraceEvent, Violated
 from lessons.viz.draw import Box, Chip, Content, Grid, Text
 
 COLUMNS = 8  # The number of offsets shown.
+MESSAGES_SHOWN = 10
 LEGEND = (
     "Beside a broker: the records that it has acknowledged or served. Beside a "
     "consumer: those that it has processed."
@@ -140,3 +143,17 @@ def _clause(event: TraceEvent) -> str:
         case Sent(message=CommitResult(request, False)):
             return f"the coordinator refuses {event.to}'s {render(request)}"
     return ""
+
+
+def replaced_record(trace: Trace) -> Iterator[str]:
+    """List what a broker had heard when it reported a record that was replaced."""
+    first: dict[Place, tuple[Sent, str]] = {}
+    for reply, place, value in claims(trace):
+        earlier, old = first.setdefault(place, (reply, value))
+        if value != old:
+            yield f"Until {earlier.node} first acknowledged or served {old}:"
+            before = prefix(trace, earlier.index + 1)
+            yield from last_messages(
+                before, earlier.node, lambda _: True, MESSAGES_SHOWN
+            )
+            return

@@ -9,6 +9,7 @@ from lessons.projects.lsm.machine import ENGINE, NEVER_FULL, Machine, Power
 from lessons.projects.lsm.messages import Batch
 from lessons.projects.lsm.properties import CorrectReads, abridged
 from lessons.projects.script import Script
+from lessons.projects.story import brief
 
 KEYS = ("", "a", "b", "c", "z", 'ë"\n')
 MAX_OUTCOMES = 12  # Of one power cut. An engine may have many unsynced appends.
@@ -45,6 +46,7 @@ class EngineScript(Script):
         files = self.machine.files
         for batch in batches:
             self.tell(abridged(f"write({batch!r}) is called."))
+            before = files.names()
             try:
                 self.cost_of(batch)
             finally:
@@ -53,6 +55,9 @@ class EngineScript(Script):
                         f"It appends to files that recovery has left non-empty: {old}."
                     )
                 self._survivors.clear()
+            if files.names() != before:
+                names = brief(", ".join(files.names()), 200) or "no files"
+                self.tell(f"The disk now has {names}.")
 
     def cost_of(self, batch: Batch) -> Counter[str]:
         """Write a batch, and return the bytes that this appends to each file."""
@@ -64,6 +69,12 @@ class EngineScript(Script):
         """Perform a get or a scan, and check the result."""
         self.sim.faults.ask(ENGINE, operation, args)
         self.wait(0.1)
+        names = ", ".join(self.machine.files.cost["reads"]) or "no file"
+        calls = [f"scan{args}"]
+        if operation == "get":
+            calls = [f"get({key!r})" for key in args]
+        # The machine keeps only the cost of its latest call.
+        self.tell(f"The checks call {', '.join(calls)}. The last call reads {names}.")
         self.check(CorrectReads)
 
     def reopen(self) -> None:
