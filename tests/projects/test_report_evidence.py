@@ -1,8 +1,7 @@
-"""Reports and the prompt state the observations that explain a surprising result."""
+"""Reports state the observations that explain a surprising result."""
 
 from pathlib import Path
 from types import ModuleType
-from unittest.mock import Mock
 
 import pytest
 
@@ -11,8 +10,6 @@ from lessons.projects.log.messages import Read, Records
 from lessons.projects.lsm.messages import Files
 from lessons.projects.lsm.script import EngineScript
 from lessons.projects.project import find
-from lessons.projects.raft.live import MachineReport, RaftPrompt
-from lessons.projects.raft.messages import State
 from lessons.projects.script import Peer, Script
 from tests.projects.mistakes.mistake import changed_reference, load
 
@@ -89,16 +86,3 @@ def test_only_the_changes_of_the_last_recovery_are_shown(engine: EngineScript) -
     engine.reopen()
     expected = "When it last opens, the engine appends 2 bytes to marker."
     assert evidence("lsm", engine) == expected
-
-
-@pytest.mark.parametrize("applied", [20, 25])
-def test_positions_explains_a_missing_acknowledged_command(applied: int) -> None:
-    prompt = Mock()
-    prompt.client.servers = ["n1"]
-    prompt.attempts.return_value = [None]
-    prompt.perform.return_value = ("n1", 25)
-    RaftPrompt.do_submit(prompt, "x")
-    prompt.perform.return_value = {"n1": MachineReport(State(applied, 0), 20)}
-    RaftPrompt.do_positions(prompt, "")
-    (last_line,) = prompt.say.call_args.args
-    assert last_line.startswith("Position 25 was acknowledged.") == (applied < 25)

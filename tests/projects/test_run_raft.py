@@ -58,6 +58,18 @@ def test_the_session_on_the_page(text: Any, tmp_path: Path) -> None:
         assert position(terminal.type("submit anew")) < 25
 
 
+@pytest.mark.long
+def test_positions_explains_a_command_that_is_not_applied_again(tmp_path: Path) -> None:
+    text = changed_reference("raft", {})  # It has no no-ops.
+    with running(folder_with("raft", text, tmp_path)) as terminal:
+        hint = f"Position {position(terminal.type('submit x'))} was acknowledged."
+        for line in ("kill n1", "kill n2", "kill n3", "restart"):
+            terminal.type(line)
+        assert hint in terminal.type("positions")
+        terminal.type("submit y")
+        assert "acknowledged" not in terminal.type("positions")
+
+
 def test_own_messages_and_enums_in_a_helper_package(tmp_path: Path) -> None:
     text = changed_reference("raft", {"self.machine = ": USES_HELPER})
     folder = folder_with("raft", text, tmp_path)

@@ -23,7 +23,8 @@ PREDICTION_2 = Quiz(
 
 QUESTION_1 = Quiz(
     "In each history, the operations run one after another. What is the strongest "
-    "model that it satisfies? (a) Alice puts x = 1 and x = 2; Bob gets 1. (b) Alice "
+    "model that it satisfies, if any: linearizable, sequential, causal or PRAM? "
+    "(a) Alice puts x = 1 and x = 2; Bob gets 1. (b) Alice "
     "puts x = 1 and x = 2; Bob gets 2 and then 1. (c) Alice puts x = 1; Bob puts "
     "x = 2; Alice gets 2; Bob gets 1.",
     answer="(a) Sequential. (b) None of the four. (c) Causal.",
