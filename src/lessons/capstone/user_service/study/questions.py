@@ -5,7 +5,8 @@ from lessons.viz import Quiz
 PREDICTION_1 = Quiz(
     "The database can execute 20 queries per second, but 30 are requested. With 3 "
     "connections each, our two instances serve 20 and reject 10. We give each "
-    "instance 10 connections. How many requests per second are served now?",
+    "instance 10 connections, and an attempt still times out after 0.5 s. How many "
+    "requests per second are served now?",
     ["None.", "Still 20.", "All 30."],
     answer="A",
     why="Twenty queries now queue in the database, so each takes 20 × 50 ms = 1 s. The "
