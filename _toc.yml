@@ -191,8 +191,6 @@ parts:
         title: Running a cluster
       - file: book/serve
         title: Connecting real clients
-      - file: book/maelstrom
-        title: The nodes on Maelstrom
       - file: book/formal
         title: Raft against its specification
   - caption: Teach

@@ -37,7 +37,6 @@ from lessons.lab.state import from_text as lab_from_text
 from lessons.net.errors import Malformed, StorageFailed
 from lessons.net.handshake import Identity, hello, read
 from lessons.net.journal import NAME
-from lessons.net.maelstrom import Envelope, parsed
 from lessons.net.message_registry import MessageRegistry
 from lessons.net.node_server import parsed as frame
 from lessons.node import message, strict_equal
@@ -123,10 +122,7 @@ TRANSACTIONS = (
     '"operations": [["append", "x", 3], ["read", "z", null]]}]}'
 )
 RECORDED = to_json(HISTORY, "register")
-IDENTITY, REQUEST = (
-    Identity("c", "a", "words"),
-    Envelope("a", "b", "add", {"x": [1]}, 3, 4),
-)
+IDENTITY = Identity("c", "a", "words")
 TXN = Command(
     Txn(
         (Compare("a", "value", "=", "1"),),
@@ -158,7 +154,6 @@ FORMATS = STATES | {
         Malformed,
         lambda rng: hello(IDENTITY, "b", "node"),
     ),
-    "envelope": Format(parsed, Envelope.line, Malformed, lambda rng: REQUEST.line()),
     "history": Format(
         from_json,
         lambda it: to_json(it.operations, it.model, it.unit),
