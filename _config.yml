@@ -79,7 +79,13 @@ sphinx:
       footer_content_items: version-and-licence.html
       pygments_light_style: a11y-high-contrast-light
       pygments_dark_style: a11y-high-contrast-dark
-    html_static_path: [book/_static, book/preview.png, src/lessons/viz/static, src/lessons/lab/static, src/lessons/page/static]
+    html_static_path:
+      - book/_static
+      - book/preview.png
+      - src/lessons/viz/static
+      - src/lessons/viz/jupyterlab/lessons-book/static/results.css
+      - src/lessons/lab/static
+      - src/lessons/page/static
     html_css_files: [player.css, lab.css, results.css, run.css, book.css]
     html_js_files: [book.js, python.js, run.js, player.js, quiz.js, lab.js]
     html_show_search_summary: false  # It downloads every result. search_scorer.js fetches those in view.

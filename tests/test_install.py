@@ -149,7 +149,7 @@ def installed(monkeypatch: pytest.MonkeyPatch, tmp_path: Path) -> list[str]:
 
     monkeypatch.setattr(environment, "VENV", tmp_path)
     monkeypatch.setattr(environment, "LOCKS", files)
-    monkeypatch.setattr(environment, "can_import", lambda module: True)
+    monkeypatch.setattr(environment, "can_import", lambda module: module == "pip")
     monkeypatch.setattr(environment, "install_with_uv", install)
     return calls
 
@@ -162,6 +162,15 @@ def test_a_lock_is_installed_only_when_needed_or_changed(installed: list[str]) -
     environment.LOCKS["reader"].write_text("a==2\n")
     environment.ensure("test")
     assert installed == ["reader", "test", "reader"]
+
+
+def test_an_update_uninstalls_the_packages_that_the_book_has_dropped(
+    installed: list[str], monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(environment, "can_import", lambda module: True)
+    monkeypatch.setattr(environment, "uninstall", installed.append)
+    environment.ensure("reader")
+    assert installed == ["reader", "jupyterlab_myst"]
 
 
 def test_a_failed_installation_is_not_recorded(

@@ -17,6 +17,8 @@ CONTENTS_PAGE = "notebooks/Contents.md"  # `make lab` generates it.
 #: The versions for which every locked package has a wheel (`make platforms`).
 SUPPORTED_PYTHONS = ("3.11", "3.12", "3.13", "3.14", "3.15")
 UV = "uv==0.13.9"
+#: Earlier versions installed these, which stay active for as long as they are there.
+REMOVED = ("jupyterlab_myst",)
 
 #: The lock files. Each one lists only the packages that it adds to those before it.
 LOCKS = {
@@ -138,8 +140,16 @@ def install(name: str) -> None:
         print("uv could not install the packages; trying pip.", flush=True)
         if not install_with_pip(["--no-compile", *arguments]):
             sys.exit(f"Could not install {lock.name}. See the errors above.")
+    for package in filter(can_import, REMOVED):
+        uninstall(package)
     # Written last, so that an interrupted installation is repeated.
     stamp(name).write_bytes(expected_stamp(name))
+
+
+def uninstall(package: str) -> None:
+    """Remove a package from the environment, or exit if that fails."""
+    if subprocess.run([python(), "-m", "pip", "uninstall", "-y", package]).returncode:
+        sys.exit(f"Could not uninstall {package}. Run `make clean`, and try again.")
 
 
 def install_with_uv(arguments: list[str]) -> bool:

@@ -51,7 +51,7 @@ def show(page: Page, theme: str, html: str) -> None:
     page.set_content(
         "<!doctype html><html "
         f'lang="en"><title>Live</title><style>body{{{colours};--jp-code-font-size:13px}}'
-        f"{widget.static('results.css')}</style>"
+        f"{widget.results_style()}</style>"
         "<body "
         f'data-jp-theme-light="{str(theme == "light").lower()}">'
         "<main><h1>Exercise</h1></main>"

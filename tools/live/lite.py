@@ -14,7 +14,15 @@ from tools import sources
 from tools.live import core
 
 NOTEBOOKS = Path(__file__).resolve().parents[2] / "notebooks"
-EXTENSIONS = NOTEBOOKS.parent / "book" / "_ext" / "jupyterlab"
+SETTINGS = NOTEBOOKS.parent / "book/_ext/jupyterlab/settings/overrides.json"
+INSTALLED = Path(sys.prefix, "share", "jupyter", "labextensions")
+#: JupyterLite gets only these, whatever else the environment has.
+EXTENSIONS = (
+    NOTEBOOKS.parent / "src/lessons/viz/jupyterlab/lessons-book",
+    INSTALLED / "@jupyter-widgets/jupyterlab-manager",
+    INSTALLED / "@jupyterlite/pyodide-kernel-extension",
+    INSTALLED / "anywidget",
+)
 FOLDER = "lite"
 KERNEL = "@jupyterlite/pyodide-kernel-extension:kernel"
 # Loaded when a kernel starts, so that it does not request them from a package registry.
@@ -56,11 +64,8 @@ def build(target: Path, built: core.Built) -> None:
         copy_notebooks(work)
         command = [sys.executable, "-m", "jupyterlite_core", "build", *OPTIONS]
         command += ["--contents", "files", "--output-dir", str(target)]
-        command += [
-            f"--LiteBuildConfig.federated_extensions={EXTENSIONS / 'lessons-book'}"
-        ]
-        copy_extensions(work)
-        shutil.copy(EXTENSIONS / "settings" / "overrides.json", work)
+        choose_extensions(work)
+        shutil.copy(SETTINGS, work)
         done = subprocess.run(
             command,
             cwd=work,
@@ -72,19 +77,13 @@ def build(target: Path, built: core.Built) -> None:
         raise RuntimeError(f"JupyterLite could not be built:\n{done.stdout[-3000:]}")
 
 
-def copy_extensions(work: Path) -> None:
-    """Make a build in ``work`` use the installed extensions, except nbgrader's.
-
-    JupyterLite would otherwise ship all of them, and nbgrader needs a server.
-    """
-    installed = Path(sys.prefix, "share", "jupyter", "labextensions")
-    unwanted = shutil.ignore_patterns("nbgrader", "@jupyter-notebook")
-    shutil.copytree(installed, work / "installed", ignore=unwanted)
+def choose_extensions(work: Path) -> None:
+    """Make a build in ``work`` use ``EXTENSIONS``, and not all that are installed."""
     config = {
-        "LiteBuildConfig": {"ignore_sys_prefix": ["federated_extensions"]},
-        "FederatedExtensionAddon": {
-            "extra_labextensions_path": [str(work / "installed")]
-        },
+        "LiteBuildConfig": {
+            "ignore_sys_prefix": ["federated_extensions"],
+            "federated_extensions": [str(each) for each in EXTENSIONS],
+        }
     }
     (work / "jupyter_lite_config.json").write_text(json.dumps(config))
 
@@ -116,6 +115,7 @@ def settings(built: core.Built) -> dict[str, Any]:
         "jupyter-lite-schema-version": 0,
         "jupyter-config-data": {
             "litePluginSettings": {KERNEL: kernel},
+            "lessonsFrontEnd": "lite",  # For the book's extension.
             "exposeAppInBrowser": True,  # For the browser tests.
         },
     }

@@ -29,6 +29,7 @@ from tools.vendor import VENDOR
 
 HERE = Path(__file__).parent
 STATIC = ROOT / "src" / "lessons" / "viz" / "static"
+RESULTS = STATIC.parent / "jupyterlab/lessons-book/static/results.css"
 FONTS = {"IBM Plex Sans": "plex-sans.woff2", "IBM Plex Mono": "plex-mono.woff2"}
 #: A link to another page of the book, which a deck cannot rely on having beside it.
 RELATIVE_LINK = re.compile(r'<a [^>]*?href="(?!https?:)[^>]*>(.*?)</a>', re.DOTALL)
@@ -155,7 +156,7 @@ def _assets() -> dict[str, str]:
 
     styles = formatters.HtmlFormatter(style="xcode").get_style_defs(".highlight")
     styles += "".join(map(_font_face, FONTS))
-    sheets = [VENDOR / "reveal.css", STATIC / "player.css", STATIC / "results.css"]
+    sheets = [VENDOR / "reveal.css", STATIC / "player.css", RESULTS]
     reveal = [VENDOR / "reveal.js", VENDOR / "reveal-notes.js"]
     others = joined(*reveal, HERE / "deck.js")
     return {

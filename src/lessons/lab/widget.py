@@ -22,7 +22,7 @@ from lessons.lab.fields import (
 )
 from lessons.lab.registry import find
 from lessons.viz.bundle import script
-from lessons.viz.widget import static, style
+from lessons.viz.widget import results_style, style
 
 if TYPE_CHECKING:
     from lessons.lab.lab import BaseLab
@@ -69,7 +69,7 @@ def widget_class() -> Any:
         """
 
         _esm = script("player.js") + script("lab.js") + MODULE
-        _css = style() + static("results.css") + own("lab.css")
+        _css = style() + results_style() + own("lab.css")
         document = traitlets.Dict().tag(sync=True)
         settings = traitlets.Dict().tag(sync=True)
 

@@ -36,6 +36,12 @@ def style() -> str:
     return static("player.css") + static("widget.css")
 
 
+def results_style() -> str:
+    """Return the style sheet of results, which JupyterLab's extension also serves."""
+    sheet = files("lessons.viz") / "jupyterlab/lessons-book/static/results.css"
+    return sheet.read_text(encoding="utf-8")
+
+
 def can_run() -> bool:
     """Whether this code is running in a notebook kernel that has anywidget."""
     ipython = sys.modules.get("IPython")
@@ -87,7 +93,7 @@ def animation_class() -> Any:
         """Shows the HTML of an ``Animation``, or HTML with deferred players."""
 
         _esm = script("player.js") + PAGE
-        _css = style() + static("results.css")
+        _css = style() + results_style()
         html = traitlets.Unicode().tag(sync=True)
 
     return LessonAnimation

@@ -30,8 +30,9 @@ COPIED = (
     "book/glossary.md",
     "notebooks/agreement/raft.ipynb",
     "src/lessons/projects/raft/README.md",
-    "src/lessons/viz/static/results.css",
 )
+WIDGET = "application/vnd.jupyter.widget-view+json"
+SAVED_WIDGET = "A saved widget"
 PANEL = "window.jupyterapp?.shell.currentWidget"
 SELECT = f"""async (text) => {{
     const notebook = {PANEL}.content;
@@ -51,16 +52,53 @@ KEEP = f"""(texts) => {{
 }}"""
 
 
+def foreign_notebook() -> dict[str, Any]:
+    """Return another course's notebook, with a saved widget and classes like ours."""
+    label = {
+        "model_name": "LabelModel",
+        "model_module": "@jupyter-widgets/controls",
+        "model_module_version": "2.0.0",
+        "state": {"value": SAVED_WIDGET},
+    }
+    view = {"model_id": "label", "version_major": 2, "version_minor": 0}
+    bundles = [
+        {"text/html": ['<div class="lesson-lab">A lab</div>'], WIDGET: view},
+        {"text/html": ['<div class="lesson-task">A task</div>']},
+    ]
+    outputs = [
+        {"output_type": "display_data", "metadata": {}, "data": it} for it in bundles
+    ]
+    cell = {"cell_type": "code", "execution_count": 7, "source": ["pass"]}
+    cell |= {"metadata": {"trusted": True}}
+    state = {"version_major": 2, "version_minor": 0, "state": {"label": label}}
+    return {
+        "cells": [
+            cell | {"id": "first", "outputs": []},
+            cell | {"id": "second", "outputs": outputs},
+        ],
+        "metadata": {
+            "kernelspec": {"name": "python3", "display_name": "Python 3"},
+            "language_info": {"name": "python"},
+            "widgets": {"application/vnd.jupyter.widget-state+json": state},
+        },
+        "nbformat": 4,
+        "nbformat_minor": 5,
+    }
+
+
 @contextmanager
-def jupyterlab(folder: Path, arguments: Sequence[str]) -> Iterator[str]:
-    """Serve a folder with copies of a few of the book's files; yield its address."""
+def jupyterlab(
+    folder: Path, arguments: Sequence[str], book: str = ".", base_url: str = ""
+) -> Iterator[str]:
+    """Serve a folder, with a few of the book's files in ``book``; yield its address."""
     for name in COPIED:
-        (folder / name).parent.mkdir(parents=True, exist_ok=True)
-        shutil.copy(ROOT / name, folder / name)
+        (folder / book / name).parent.mkdir(parents=True, exist_ok=True)
+        shutil.copy(ROOT / name, folder / book / name)
     (port,) = free_ports(1)
     options = {
         "ServerApp.ip": "127.0.0.1",
         "ServerApp.port": port,
+        "ServerApp.base_url": f"{base_url}/",
         "ServerApp.port_retries": 0,
         "ServerApp.root_dir": folder,
         "IdentityProvider.token": "",
@@ -79,7 +117,7 @@ def jupyterlab(folder: Path, arguments: Sequence[str]) -> Iterator[str]:
             stdout=log,
             stderr=subprocess.STDOUT,
         )
-    address = f"http://127.0.0.1:{port}"
+    address = f"http://127.0.0.1:{port}{base_url}"
     try:
         retries = Retry(total=360, backoff_factor=0.05, backoff_max=0.5)
         urllib3.PoolManager().request("GET", f"{address}/api", retries=retries)

@@ -3,6 +3,8 @@
 from __future__ import annotations
 
 import json
+import subprocess
+import sys
 from pathlib import Path
 from typing import TYPE_CHECKING
 
@@ -13,8 +15,15 @@ from playwright.sync_api import expect
 from make import LAB_OPTIONS
 from tests.browser import save_screenshot
 from tests.effort import one_in
+from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
-from tests.viz.browser.student import Student, jupyterlab
+from tests.viz.browser.student import (
+    SAVED_WIDGET,
+    WIDGET,
+    Student,
+    foreign_notebook,
+    jupyterlab,
+)
 from tools.notebooks.files import Notebook, read, source_of
 
 if TYPE_CHECKING:
@@ -32,10 +41,12 @@ EXCERPT = (
     "%%minimal raft RaftServer.is_up_to_date",
     "import LAB",
     "<summary>Answer",
+    "#term-consensus",
     "raft/README.md",
     '"raft/electable"',
     '"raft/read_index"',
 )
+STYLED = ("border-radius", "10px")
 PICTURES = "all => all.filter(it => it.naturalWidth).length"
 BLANK = """all => all
     .filter(it => !it.innerText.trim() && !it.querySelector("img, svg"))
@@ -102,6 +113,10 @@ def test_with_make_lab_everything_survives_and_only_the_work_differs(
         link.click()
         page.get_by_text("In this project you build a Raft server").wait_for()
 
+        (tmp_path / "foreign.ipynb").write_text(json.dumps(foreign_notebook()), "utf8")
+        student = Student(page, f"{address}/lab/tree/foreign.ipynb?reset")
+        assert "widgets" not in student.panel("content.model.metadata")
+
     saved = read(tmp_path / RAFT)
     assert saved["metadata"] == book["metadata"]
     changed = [source_of(cell) for cell in saved["cells"] if cell not in book["cells"]]
@@ -117,13 +132,51 @@ def test_with_make_lab_everything_survives_and_only_the_work_differs(
     assert outputs.evaluate_all(BLANK) == []
 
 
-def test_in_plain_jupyterlab_the_answers_tasks_and_results_survive(
-    page: Page, book: Notebook, tmp_path: Path
+def install_the_wheel(prefix: Path, monkeypatch: pytest.MonkeyPatch) -> None:
+    """Build and install the wheel, and make Jupyter and its kernels prefer it."""
+    command = [sys.executable, "-m", "pip", "install", "--quiet", "--no-deps"]
+    command += ["--no-compile", "--ignore-installed", "--target", prefix, ROOT]
+    subprocess.run(command, check=True, timeout=COMMAND_TIMEOUT)
+    assert (prefix / "share/jupyter/labextensions/lessons-book").is_dir()
+    monkeypatch.setenv("JUPYTER_PATH", str(prefix / "share/jupyter"))
+    monkeypatch.setenv("PYTHONPATH", str(prefix))
+
+
+def test_the_wheel_keeps_our_pictures_and_leaves_other_notebooks_alone(
+    page: Page, book: Notebook, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
 ) -> None:
-    with jupyterlab(tmp_path, ()) as address:
-        (tmp_path / RAFT).write_text(json.dumps(book), "utf8")
-        student = Student(page, f"{address}/lab/tree/{RAFT}?reset")
+    install_the_wheel(tmp_path / "installed", monkeypatch)
+    home = tmp_path / "home"
+    with jupyterlab(home, (), "course/", "/user/alice") as address:
+        # Without the extension, a notebook is saved with references to its widgets.
+        for cell in book["cells"]:
+            for output in cell.get("outputs", ()):
+                if "<lesson-drawing>" in str(output):
+                    output["data"][WIDGET] = {"model_id": "gone", "version_major": 2}
+        (home / "course" / RAFT).write_text(json.dumps(book), "utf8")
+        student = Student(page, f"{address}/lab/tree/course/{RAFT}?reset")
+        student.panel("context.save()")
+        assert WIDGET not in (home / "course" / RAFT).read_text("utf8")
+        pictures = student.outputs("img").count()
         work_and_come_back(student, book)
         save_screenshot(page, "reopened-in-plain-jupyterlab.png")
-        assert student.missing_outputs(), "book/install.md says that players are lost"
-        student.run_lab()
+        assert student.missing_outputs() == []
+        assert student.outputs("img").evaluate_all(PICTURES) == pictures + 1
+        expect(student.outputs(".lesson-task").first).to_have_css(*STYLED)
+        student.cell("#term-consensus").locator("a[href*=term-consensus]").click()
+        page.locator(".jp-MarkdownViewer").get_by_text("Glossary").first.wait_for()
+
+        foreign = foreign_notebook()
+        (home / "foreign.ipynb").write_text(json.dumps(foreign), "utf8")
+        student = Student(page, f"{address}/lab/tree/foreign.ipynb?reset")
+        student.panel("context.model.cells.get(1).trusted = true")
+        student.command("notebook:run-cell")
+        expect(page.locator(".widget-label", has_text=SAVED_WIDGET)).to_be_visible()
+        expect(student.outputs(".lesson-task")).not_to_have_css(*STYLED)
+        student.panel("context.save()")
+
+    saved = read(home / "foreign.ipynb")
+    assert saved["metadata"]["widgets"] == foreign["metadata"]["widgets"]
+    assert "version" in saved["metadata"]["language_info"]
+    assert saved["cells"][0]["execution_count"] == 1
+    assert saved["cells"][1]["outputs"] == foreign["cells"][1]["outputs"]

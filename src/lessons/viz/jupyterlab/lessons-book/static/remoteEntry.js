@@ -1,0 +1,121 @@
+/* Styles the book's outputs, follows its links, and keeps still pictures in place of widgets. The wheel installs it for
+   every user of an environment, so it must leave other notebooks alone. Jupyter takes this file without a build step. */
+(() => {
+  "use strict";
+
+  const BOOK_LINK = /(?:\.\.|\/files(?:\/[^?#]*)?)\/book\/([\w/]+)\.md[^#]*(#.+)?$/;
+  const PROJECT_LINK = /src\/lessons\/(projects\/\w+)\/README/;
+  const WIDGET = "application/vnd.jupyter.widget-view+json";
+  const KINDS = "designs diagram drawing figure player quiz report solution source suggested table task verdict written";
+  const CLASSES = KINDS.split(" ").map((kind) => `.lesson-${kind}.mathjax_ignore`);
+  /** Matches the element that holds one of the book's HTML outputs. */
+  const OURS = `:has(> :is(${CLASSES}), > .lesson-lab > .ll-still)`;
+  const STYLE = new URL("results.css", document.currentScript.src);
+  const options = JSON.parse(document.getElementById("jupyter-config-data").textContent);
+  // JupyterLite has only the notebooks, but it is part of the site, which has the other pages.
+  const isLite = options.lessonsFrontEnd === "lite";
+  const isOwnFrontEnd = isLite || options.lessonsFrontEnd === "lab";
+  const words = (text) => text.toLowerCase().replace(/[^a-z0-9]+/g, " ");
+  const bundlesOf = (notebook) => notebook.cells.flatMap((cell) => cell.outputs ?? []).map((it) => it.data ?? {});
+
+  function isOurs(bundle) {
+    const html = [bundle["text/html"] ?? ""].flat().join("");
+    // A parsed document is inert: it runs no script and fetches nothing.
+    return html.includes("lesson-") && new DOMParser().parseFromString(html, "text/html").body.matches(OURS);
+  }
+
+  /** By default, JupyterLab would open the glossary or the bibliography at its first line. */
+  async function openEntry(app, path, term) {
+    const request = { path, factory: "Markdown Preview", options: { mode: "split-right" } };
+    const preview = await app.commands.execute("docmanager:open", request);
+    // An entry is a paragraph with the term or key on its first line. The preview is rendered asynchronously.
+    for (let tries = 0; preview && term && tries < 50; tries++) {
+      const entries = [...preview.node.querySelectorAll("p")];
+      const entry = entries.find((it) => it.textContent.split("\n").some((line) => words(line) === words(term)));
+      if (entry) return entry.scrollIntoView();
+      await new Promise((resolve) => setTimeout(resolve, 100));
+    }
+  }
+
+  function follow(app, event) {
+    const href = event.target.closest?.(".jp-Notebook a")?.getAttribute("href") ?? "";
+    const [link, page, anchor = ""] = BOOK_LINK.exec(href.replace(PROJECT_LINK, "book/$1")) ?? [];
+    if (!link) return;
+    if (isLite) window.open(`../../book/${page}.html${anchor}`);
+    else {
+      const { path, model } = app.shell.currentWidget?.context ?? {};
+      const [, root] = /^(.*\/|)notebooks\//.exec(path ?? "") ?? [];
+      const hasPanes = app.name !== "Jupyter Notebook"; // It opens every file in a tab of the browser.
+      if (root === undefined || !hasPanes || !["glossary", "bibliography"].includes(page)) return;
+      if (!bundlesOf(model.toJSON()).some(isOurs)) return;
+      openEntry(app, `${root}book/${page}.md`, anchor.replace(/#(term|cite)-/, ""));
+    }
+    event.preventDefault();
+    event.stopPropagation();
+  }
+
+  /** Give the book's HTML outputs, and nothing else, the style that its widgets have. */
+  async function addStyle() {
+    const rules = (await (await fetch(STYLE)).text()).replaceAll(".lesson-live", ":scope.jp-RenderedHTML");
+    const sheet = new CSSStyleSheet();
+    sheet.replaceSync(`@scope (.jp-RenderedHTML${OURS}) { ${rules} }`);
+    document.adoptedStyleSheets.push(sheet);
+  }
+
+  /**
+   * A widget ends with its kernel, but a reopened notebook would still prefer it to the HTML that is stored beside it.
+   * Returns whether the notebook has any of the book's outputs. If not, it is unchanged.
+   */
+  function dropWidgets(notebook) {
+    const bundles = bundlesOf(notebook);
+    if (!bundles.some(isOurs)) return false;
+    for (const bundle of bundles) if (bundle[WIDGET] && isOurs(bundle)) delete bundle[WIDGET];
+    if (!bundles.some((bundle) => bundle[WIDGET])) delete notebook.metadata.widgets;
+    return true;
+  }
+
+  /** Keep a chapter's kernel details and execution counts as they are in the file, so that a diff shows only work. */
+  function keepBookkeeping(notebook, stored) {
+    const { kernelspec, language_info: language } = stored.metadata;
+    if (!language || language.version) return; // not one of the book's notebooks, which name no version
+    notebook.metadata.language_info = language;
+    if (notebook.metadata.kernelspec?.name === kernelspec?.name) notebook.metadata.kernelspec = kernelspec;
+    const counts = new Map(stored.cells.map((cell) => [cell.id, cell.execution_count]));
+    for (const cell of notebook.cells) {
+      for (const part of [cell, ...(cell.outputs ?? [])]) part.execution_count &&= counts.get(cell.id) ?? part.execution_count;
+    }
+  }
+
+  /** Tidy a notebook as it is opened or saved. These are not hooks of the server, because JupyterLite has none. */
+  function tidyNotebooks(contents) {
+    const get = contents.get.bind(contents);
+    const save = contents.save.bind(contents);
+    contents.get = async (path, request) => {
+      const model = await get(path, request);
+      if ((request?.type ?? model.type) !== "notebook" || !model.content) return model;
+      // In the book's own front ends, no widget outlives its kernel.
+      if (isOwnFrontEnd) delete model.content.metadata?.widgets;
+      if (model.content.cells) dropWidgets(model.content);
+      return model;
+    };
+    contents.save = async (path, model) => {
+      const content = model?.type === "notebook" && model.content?.cells && structuredClone(model.content);
+      if (!content || !dropWidgets(content)) return save(path, model);
+      const stored = await get(path, { type: "notebook", content: true }).catch(() => null); // it may be new
+      if (stored?.content?.cells) keepBookkeeping(content, stored.content);
+      return save(path, { ...model, content });
+    };
+  }
+
+  function activate(app) {
+    tidyNotebooks(app.serviceManager.contents);
+    addStyle();
+    document.addEventListener("click", (event) => follow(app, event), { capture: true });
+  }
+
+  const plugin = { id: "lessons-book:notebooks", autoStart: true, activate };
+  (globalThis._JUPYTERLAB ??= {})["lessons-book"] = {
+    init: () => {},
+    get: async () => () => ({ __esModule: true, default: plugin }),
+  };
+})();
