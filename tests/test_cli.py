@@ -14,8 +14,11 @@ from pathlib import Path
 import pytest
 import typer
 
+from lessons.chapters import ALIASES
 from lessons.cli import COMMANDS, application, main
+from lessons.cli.cluster import open_or_create
 from lessons.cli.console import reliable_interrupts
+from lessons.cli.simulation import _resolve
 from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
 
@@ -63,6 +66,29 @@ def test_a_number_out_of_range_is_a_usage_error(
 
 def test_a_scenario_can_be_named_without_its_part() -> None:
     assert main(["replay", "simulation:counter", "4"]) == 0
+
+
+@pytest.mark.parametrize(("alias", "name"), ALIASES.items())
+def test_an_alias_names_its_chapter_in_every_kind_of_command(
+    alias: str, name: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    assert _resolve(f"{alias}:suite") == f"dataflow/{name}:suite"
+    assert main(["handout", alias, "--seed=1", "--output=week1"]) == 0
+    assert (tmp_path / f"week1/{name}_exercises.ipynb").is_file()
+    first = open_or_create(None, name, None)
+    assert open_or_create(None, alias, None).path == first.path
+
+
+def test_a_folder_of_private_exercises_under_an_alias_is_not_ignored(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capsys: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.chdir(tmp_path)
+    (tmp_path / "own/mapreduce").mkdir(parents=True)
+    assert (
+        main(["handout", "mapreduce", "--seed=1", "--private=own", "--output=o"]) == 2
+    )
+    assert str(Path("own/compute")) in capsys.readouterr().err
 
 
 def test_finding_a_cluster_imports_no_unrelated_chapter() -> None:

@@ -5,6 +5,7 @@ import os
 import pytest
 
 import make
+from lessons.chapters import ALIASES
 from tests.only import WHOLE_BOOK, concerns
 
 
@@ -69,5 +70,8 @@ def test_every_task_accepts_the_same_names(
         is_test = task == "test-extended"
         run = os.environ["LESSONS_ONLY"] if is_test else " ".join(commands)
         assert "agreement/raft" in run and "replication/crdts" in run
+    for alias, name in ALIASES.items():
+        make.main([task, f"ONLY={alias}"])
+        assert os.environ["LESSONS_ONLY"] == f"dataflow/{name}"
     with pytest.raises(SystemExit, match="Try ONLY=paxos"):
         make.main([task, "ONLY=paxoss"])

@@ -32,6 +32,12 @@ PARTS = (
 )
 #: The folder of the case studies, which takes the place of a part in their names.
 CASES = "cases"
+#: Other names for the chapters whose folders do not resemble their titles.
+ALIASES = {
+    "mapreduce": "compute",
+    "backpressure": "event_processing",
+    "distributed_training": "machine_learning",
+}
 #: The capstone's listing assembles full packages, so it is not in ``lessons.minimal``.
 ASSEMBLY = "lessons.capstone.user_service.assembly"
 
@@ -90,7 +96,13 @@ def declaration(chapter: str, module: str, name: str) -> Any:
 
 
 def full_name(chapter: str) -> str | None:
-    """Return a chapter's name including its part, or None if it does not exist."""
+    """Return a chapter's name including its part, or None if it does not exist.
+
+    >>> full_name("mapreduce")
+    'dataflow/compute'
+    """
+    part, slash, slug = chapter.rpartition("/")
+    chapter = part + slash + ALIASES.get(slug, slug)
     names = (*chapters(), *case_studies())
     return next(
         (name for name in names if chapter in (name, name.partition("/")[2])), None
@@ -103,7 +115,7 @@ def suggestion(chapter: str) -> str:
     >>> suggestion("rafft")
     '. Did you mean raft?'
     """
-    slugs = [name.partition("/")[2] for name in chapters()]
+    slugs = [*ALIASES, *(name.partition("/")[2] for name in chapters())]
     close = get_close_matches(chapter.rpartition("/")[2], slugs, 1, cutoff=0.75)
     return f". Did you mean {close[0]}?" if close and not full_name(chapter) else ""
 

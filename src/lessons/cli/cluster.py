@@ -15,6 +15,7 @@ from typing import Annotated, Any
 
 from typer import Argument, Option
 
+from lessons.chapters import full_name
 from lessons.cli.console import Exit, UsageError, echo, usage_errors
 from lessons.cli.supervisor import (
     SETUP_ERRORS,
@@ -111,7 +112,7 @@ def open_or_create(
             check_available(Address(LOOPBACK, number), "choose another --port")
         directory = ClusterDirectory.make(path, chapter, servers, port)
     advice = "choose another directory with --at"
-    if chapter not in (None, directory.chapter, directory.chapter.partition("/")[2]):
+    if chapter is not None and (full_name(chapter) or chapter) != directory.chapter:
         raise UsageError(
             f"the folder {path} has a cluster of {directory.chapter}: {advice}"
         )

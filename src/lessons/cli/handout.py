@@ -7,6 +7,7 @@ from typing import Annotated
 
 from typer import Argument, Option
 
+from lessons.chapters import ALIASES, full_name
 from lessons.classroom import BadExercise, NoExercise
 from lessons.classroom.handout import handout as notebook_for
 from lessons.classroom.variants import GENERATORS, generate, sheet
@@ -35,7 +36,7 @@ def handout(
     ] = False,
 ) -> Exit:
     """Write exercise notebooks or written problems."""
-    names = [chapter.rpartition("/")[2] for chapter in chapters]
+    names = [(full_name(each) or each).rpartition("/")[2] for each in chapters]
     if written and private:
         raise UsageError("Use either --written or --private.")
     if written:
@@ -82,6 +83,9 @@ def _write_notebooks(
             for name in names
         }
     if private:
+        for alias, name in ALIASES.items():
+            if name in names and (private / alias).exists():
+                raise UsageError(f"Rename {private / alias} to {private / name}.")
         if not any(any(private.glob(f"{name}/[!_]*.py")) for name in names):
             raise UsageError(f"{private} has no CHAPTER/NAME.py for these chapters.")
         if private.resolve().is_relative_to(output.resolve()):
