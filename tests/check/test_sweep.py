@@ -13,6 +13,7 @@ import pytest
 
 from lessons.check import Sweep, SweepResult, invariant, sweep
 from lessons.check.sweeps import EngineLost, FindingKind, dispatch, progress
+from lessons.check.sweeps.dask_engine import start_local_cluster
 from lessons.check.sweeps.engines import InlineExecutor
 from lessons.sim import Simulation
 from tests.check.sweep_worlds import InPlay, ball, interrupts, kills, kills_once, raises
@@ -191,6 +192,17 @@ def test_a_temporary_cluster_finds_the_same_and_accepts_notebook_functions() -> 
     assert sweep(of_a_notebook, SEEDS, until=2.0, engine="dask") == sweep(
         of_a_notebook, SEEDS, until=2.0
     )
+
+
+@pytest.mark.extended
+def test_a_temporary_cluster_refuses_a_client_that_knows_only_its_port() -> None:
+    distributed = pytest.importorskip(
+        "distributed", reason="Dask is not installed: pip install '.[sweeps]'"
+    )
+    with start_local_cluster(distributed, 0) as own, own.cluster as cluster:
+        place = cluster.scheduler_address.partition("://")[2]
+        with pytest.raises(OSError):
+            distributed.Client(f"tcp://{place}", timeout=1, set_as_default=False)
 
 
 @pytest.mark.extended

@@ -3,9 +3,11 @@
 from __future__ import annotations
 
 import json
+import os
 import re
 import subprocess
 import sys
+from base64 import b64encode
 from collections.abc import Iterator
 from contextlib import contextmanager
 from pathlib import Path
@@ -75,6 +77,9 @@ class Terminal:
         (url,) = re.findall(r"http://\S+", self.greeting)
         fetch = build_opener(ProxyHandler({})).open
         headers = {"x-lessons-dashboard": "yes"}
+        if password := os.environ.get("LESSONS_PASSWORD"):  # As through a hub's proxy.
+            login = b64encode(f"lessons:{password}".encode()).decode()
+            headers |= {"authorization": f"Basic {login}", "host": "hub.example.edu"}
         request = Request(url + path, headers=headers, method=method)
         with fetch(request, timeout=30) as response:
             return response.read()

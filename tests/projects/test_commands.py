@@ -458,7 +458,13 @@ def test_a_submission_cannot_use_up_the_memory(tmp_path: Path) -> None:
 def test_the_page_opens_at_the_violation(folder: Path, page: Page) -> None:
     write(folder, FORGETS_VOTE)
     assert check("--stage", "4") == 1
+    html = (folder / "failure.html").read_text("utf8")
+    page.set_content("<iframe sandbox></iframe>")  # As in JupyterLab's viewer.
+    page.locator("iframe").evaluate("(it, html) => (it.srcdoc = html)", html)
+    still = page.frame_locator("iframe").locator("main").inner_text()
+    assert "Trust HTML" in still and "notebook" not in still
     page.goto((folder / "failure.html").as_uri())
+    assert "Trust HTML" not in page.locator("main").inner_text()
     player = page.locator("figure[data-lesson-state=playing]")
     assert "DurableVote" in player.inner_text()
     # The picture shows the second vote only at the end of the run.

@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import asyncio
+import os
 import subprocess
 import sys
 import tomllib
@@ -63,6 +64,17 @@ def test_only_missing_libraries_are_installed(monkeypatch: pytest.MonkeyPatch) -
     with pytest.raises(InstallationFailed, match="could not install absent"):
         install_missing(["pytest", "absent"])
     assert commands[-1][-1] == "absent" and "pytest" not in commands[-1]
+
+
+@pytest.mark.parametrize("base_prefix", [sys.prefix, "elsewhere"])
+def test_a_read_only_environment_names_the_extra_and_runs_no_installer(
+    base_prefix: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setattr(os, "access", lambda path, mode: False)  # Root may write.
+    monkeypatch.setattr(sys, "base_prefix", base_prefix)
+    monkeypatch.delattr(subprocess, "run")
+    with pytest.raises(InstallationFailed, match=r"administrator .* \[serve\]"):
+        install_missing(["absent"])
 
 
 def test_the_http_libraries_are_not_in_the_readers_lock() -> None:

@@ -126,10 +126,10 @@ async def _serve(
             heading = f"It speaks {service.protocol} at {endpoint.address}. Try:"
             usage = f"{heading}\n\n{indent(service.usage(endpoint), '    ')}\n\n"
         if page is not None:
-            from lessons.dashboard.app import serve_dashboard_near
+            from lessons.dashboard.app import invitation, serve_dashboard_near
 
             await enter(serve_dashboard_near(processes, page.port, page.password))
-            usage += f"Watch it and break it at {directory.dashboard_url}\n"
+            usage += invitation(directory.dashboard_url, page.password) + "\n"
         _print_instructions(directory, usage)
         yield closed
 

@@ -3,10 +3,12 @@
 from __future__ import annotations
 
 import asyncio
+import os
 from collections import defaultdict
 from collections.abc import AsyncIterator
 from contextlib import AsyncExitStack, asynccontextmanager
 from importlib.resources import files
+from urllib.parse import urlsplit
 
 from jinja2 import Template
 from starlette.applications import Starlette
@@ -26,6 +28,7 @@ from lessons.ports import LOOPBACK, free_ports
 from lessons.resources import PACKAGE
 from lessons.serve import Endpoint
 from lessons.serve.http import http_server
+from lessons.serve.service import PASSWORD_VARIABLE, USER
 
 #: Seconds without a viewer after which the polls and the background client stop.
 #: Browsers let a hidden page run about once a minute.
@@ -78,6 +81,22 @@ async def serve_dashboard_near(
             (port,) = free_ports(1)
             await stack.enter_async_context(serve_dashboard(processes, port, password))
         yield
+
+
+def invitation(url: str | None, password: str | None) -> str:
+    """Say how to open the dashboard at ``url``, also through a JupyterHub's proxy."""
+    lines = [f"Watch it and break it at {url}"]
+    if prefix := os.environ.get("JUPYTERHUB_SERVICE_PREFIX"):
+        path = f"{prefix}proxy/{urlsplit(url or '').port}/"
+        lines.append(f"On JupyterHub, open {path} under the hub's address instead.")
+    if password:
+        lines.append(f"Log in as {USER}, with the password in ${PASSWORD_VARIABLE}.")
+    elif prefix:
+        lines.append(
+            f"That needs a password: set {PASSWORD_VARIABLE}, and start again. "
+            "Without one, the other users of this machine can kill your servers."
+        )
+    return "\n".join(lines)
 
 
 class Dashboard:

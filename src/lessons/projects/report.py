@@ -22,7 +22,7 @@ from lessons.trace import InvariantInfo, Trace, Violated
 from lessons.viz import Player, play
 from lessons.viz.bundle import script
 from lessons.viz.draw import Content, Moment, Scene
-from lessons.viz.html_helpers import escape
+from lessons.viz.html_helpers import STILL_NOTE, escape
 
 MAX_EVENTS_PLAYED = 30_000
 #: A frame of a traceback, with its lines of source code.
@@ -189,7 +189,9 @@ def _document(title: str, text: str, player: Player, fragment: str) -> str:
         '<meta name="viewport" content="width=device-width, initial-scale=1">'
         f"<title>{title}</title><style>{styles}{PAGE_STYLE}</style>"
         f"<main><h1>{title}</h1><pre>{escape(text)}</pre>"
-        f"{player.html()}</main>"
+        "<noscript><p><b>To play this run, allow its scripts. In JupyterLab, press "
+        "<i>Trust HTML</i> above.</b></p></noscript>"
+        f"{player.html().replace(STILL_NOTE, '')}</main>"
         f'<script>history.replaceState(null, "", "{fragment}")</script>'
         f"<script>{script('player.js')}</script></html>\n"
     )

@@ -9,7 +9,7 @@ from importlib import invalidate_caches, metadata
 from importlib.util import find_spec
 
 from lessons.node import LessonsError
-from lessons.resources import PACKAGE
+from lessons.resources import PACKAGE, install_advice, is_read_only
 
 #: In a checkout, these files pin the versions with which the book is tested.
 LOCKS = PACKAGE.parents[1] / "requirements"
@@ -24,14 +24,16 @@ def install_missing(libraries: Iterable[str]) -> None:
 
     Raises:
         InstallationFailed: If the installer fails, or if Python is not running in a
-            virtual environment. We never change the system's own packages.
+            virtual environment that this user can change. We never change the
+            system's own packages.
     """
     missing = [name for name in libraries if not _is_installed(name)]
     if not missing:
         return
     names = " ".join(missing)
-    if sys.prefix == sys.base_prefix:
-        raise InstallationFailed(f"libraries are missing: run pip install {names}")
+    if sys.prefix == sys.base_prefix or is_read_only():
+        advice = install_advice(names, "serve")
+        raise InstallationFailed(f"libraries are missing: {advice}")
     print(f"Installing {names}, which this command needs.", flush=True)
     constraints = [f"--constraint={lock}" for lock in sorted(LOCKS.glob("*.txt"))]
     for installer in _installers():

@@ -7,6 +7,7 @@ from typing import Any
 
 from lessons.check.sweeps.engines import Engine, EngineLost, cores
 from lessons.check.sweeps.worker import ctrl_c_held_back
+from lessons.resources import install_advice
 
 CONNECT_TIMEOUT = 10  # Seconds to wait for the scheduler, and for its first worker.
 
@@ -54,11 +55,13 @@ class Cluster(Engine):
 def load() -> Any:
     """Import ``distributed``, with installation advice if it is missing."""
     try:
+        import_module("cryptography")  # For the certificate of a local cluster.
         import_module("distributed.scheduler")
         return import_module("distributed")
     except ModuleNotFoundError as error:
+        advice = install_advice("'.[sweeps]'", "sweeps")
         raise ModuleNotFoundError(
-            f"engine 'dask' needs Dask: pip install '.[sweeps]' ({error})"
+            f"engine 'dask' needs Dask: {advice} ({error})"
         ) from error
 
 
@@ -96,5 +99,6 @@ def start_local_cluster(distributed: Any, workers: int) -> Any:
             threads_per_worker=1,
             host="127.0.0.1",
             dashboard_address=None,
+            security=True,  # Otherwise any user of this machine could run code as us.
         )
     return distributed.Client(cluster, set_as_default=False)

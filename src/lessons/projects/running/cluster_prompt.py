@@ -23,12 +23,14 @@ from lessons.net.forking import can_fork
 from lessons.net.processes import Processes
 from lessons.net.status import SILENT, UP, ServerStatus, cluster_status, status_table
 from lessons.node import Node
+from lessons.ports import LOOPBACK
 from lessons.projects.folder import DATA
 from lessons.projects.project import ProjectError
 from lessons.projects.report import student_frames
 from lessons.projects.running.loop import BackgroundLoop
 from lessons.projects.running.prompt import Prompt, Refused, word
-from lessons.serve import InstallationFailed, install_missing
+from lessons.serve import Endpoint, InstallationFailed, install_missing
+from lessons.serve.service import PASSWORD_VARIABLE
 
 N = TypeVar("N", bound=Node)
 T = TypeVar("T")
@@ -97,6 +99,7 @@ class ClusterPrompt(Prompt):
     # Starting
 
     def open(self) -> None:
+        page = _dashboard_endpoint()
         names = find(CLUSTER).servers()
         self.solution = sys.modules["solution"]
         self._has_old_data = (self.data / CONFIG).exists()
@@ -114,7 +117,7 @@ class ClusterPrompt(Prompt):
         self.say(f"Their data is in {DATA}, and what they print in {DATA}/{LOGS}.")
         if self._has_old_data:
             self._warn_of_amnesia()
-        self._serve_dashboard()
+        self._serve_dashboard(page)
         self.connect_clients()
 
     def _start_servers(self) -> None:
@@ -153,16 +156,16 @@ class ClusterPrompt(Prompt):
                 self.say(_silence(server))
         return [server.name for server in servers if server.state == UP]
 
-    def _serve_dashboard(self) -> None:
+    def _serve_dashboard(self, page: Endpoint) -> None:
         try:
             install_missing(LIBRARIES)
         except InstallationFailed as error:
             self.say(f"There is no dashboard: {error}")
             return
-        from lessons.dashboard.app import serve_dashboard_near
+        from lessons.dashboard.app import invitation, serve_dashboard_near
 
-        self.loop.enter(serve_dashboard_near(self.processes, DEFAULT_PORT))
-        self.say(f"Watch it and break it at {self.directory.dashboard_url}")
+        self.loop.enter(serve_dashboard_near(self.processes, page.port, page.password))
+        self.say(invitation(self.directory.dashboard_url, page.password))
 
     # For a project's words
 
@@ -320,6 +323,15 @@ class ClusterPrompt(Prompt):
         self._warn_of_amnesia()
         for each in self.start(names):
             self.say(f"{each} is running again.")
+
+
+def _dashboard_endpoint() -> Endpoint:
+    """Return where the dashboard listens, or refuse a password that is too short."""
+    password = os.environ.get(PASSWORD_VARIABLE) or None
+    try:
+        return Endpoint(LOOPBACK, DEFAULT_PORT, password)
+    except ValueError as error:
+        raise ProjectError(f"Change {PASSWORD_VARIABLE}: {error}.") from None
 
 
 def _are_connected(servers: Collection[ServerStatus]) -> bool:
