@@ -33,7 +33,7 @@ from tests.source import ROOT
 pytestmark = pytest.mark.extended
 
 MAXIMUM = next(Path(__file__).parent.glob("exercises/*/*/maximum.py"))
-SEED = "918273"
+SEED = "58310947261583"
 WRITE = ["handout", "quorums", "--seed", SEED, "--output", "source/week1"]
 ENDLESS = "def maximum(numbers):\n    while True:\n        pass"
 
