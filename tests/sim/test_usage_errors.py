@@ -77,13 +77,25 @@ def test_sending_to_an_unknown_node_is_an_error_on_a_lossy_network() -> None:
         doing(lambda a: a.send("z", Ping()), loss=0.5).run()
 
 
-@pytest.mark.parametrize("sent", ["hello", 42, None, {"type": "Ping"}, Ping])
+@pytest.mark.parametrize("sent", ["hello", 42, None, {"type": "Ping"}])
 def test_sending_a_value_that_is_not_a_message_is_an_error(sent: object) -> None:
     text = (
         f"a sent {re.escape(repr(sent))} of type {type(sent).__name__}, which is not a "
-        "message: decorate class"
+        "message: (?!decorate)"  # Nobody can decorate a built-in class.
     )
     refused(UnknownMessage, text, lambda a: a.send("b", sent), Echo)
+
+
+def test_sending_a_class_instead_of_an_instance_is_an_error() -> None:
+    refused(UnknownMessage, r"instance, Ping\(", lambda a: a.send("b", Ping), Echo)
+
+
+def test_a_sleep_that_is_not_awaited_gives_a_warning() -> None:
+    def forgets(node: Node) -> None:
+        node.sleep(1.0)
+
+    with pytest.warns(RuntimeWarning, match="sleep' was never awaited"):
+        doing(forgets).run()
 
 
 def test_sending_an_instance_of_an_undecorated_class_is_an_error() -> None:
@@ -344,7 +356,7 @@ def test_a_watched_field_must_hold_plain_data(value: object) -> None:
     sim.add("a", Watching, field=[value])
     with pytest.raises(
         InvalidWatchedField,
-        match=r"a\.field is watched, but holds a list: watch numbers, strings, enums",
+        match=rf"a\.field is watched, but .* of type {type(value).__name__} is not",
     ):
         sim.run()
 

@@ -28,7 +28,7 @@ RECOVERY_TIMEOUT = (
 
 @dataclass(frozen=True)
 class Outcome:
-    """The result of a chaos experiment.
+    """What a chaos experiment recorded. It has no verdict, so ``bool()`` raises.
 
     Attributes:
         history: The operations of all clients, with times in seconds.
@@ -40,6 +40,12 @@ class Outcome:
     history: tuple[Operation, ...]
     recovered: float | None
     actions: tuple[Action, ...]
+
+    def __bool__(self) -> bool:
+        raise TypeError(
+            "an outcome is neither true nor false: give its history to a checker, and "
+            "assert that outcome.recovered is not None"
+        )
 
 
 def plan(

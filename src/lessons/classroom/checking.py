@@ -47,18 +47,19 @@ class FunctionReport(CheckReport):
 
     def text(self) -> str:
         """Return the results of the examples and of the search as plain text."""
-        return super().text() + (f"\n{self.search.text()}" if self.search else "")
+        search = "" if self.search is None else f"\n{self.search.text()}"
+        return super().text() + search
 
     def body(self) -> str:
         """Return the results of the examples and of the search as HTML."""
-        search = self.search.body() if self.search else ""
+        search = "" if self.search is None else self.search.body()
         return (
             f'<div class="lesson-written mathjax_ignore">{super().body()}{search}</div>'
         )
 
     def player(self) -> Player | None:
         """Return the run that failed in the search, if there is one."""
-        return self.search.player() if self.search else None
+        return None if self.search is None else self.search.player()
 
 
 def check(

@@ -56,7 +56,7 @@ NO_EDIT = (
 
 @dataclass(frozen=True, repr=False)
 class EditReport(Displayable):
-    """The result of :func:`check_edit`.
+    """The result of :func:`check_edit`. It is truthy if its outcome is "passed".
 
     Attributes:
         outcome: "violated" if a safety property was violated, "raised" if the listing
@@ -85,6 +85,9 @@ class EditReport(Displayable):
     explanation: Explanation | None = None
     statements: Mapping[str, str] = field(default_factory=dict)
     printed: str = ""
+
+    def __bool__(self) -> bool:
+        return self.outcome == "passed"
 
     def __repr__(self) -> str:
         return self.text()

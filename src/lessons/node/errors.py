@@ -35,7 +35,14 @@ class UnknownMessage(ProtocolUsageError, TypeError):
     def __init__(self, sender: str, sent: object) -> None:
         kind = type(sent).__name__
         text = f"{sender} sent {sent!r} of type {kind}, which is not a message"
-        if kind != "coroutine":
+        if isinstance(sent, type):
+            name = sent.__name__
+            text = f"{sender} sent the class {name}: send an instance, {name}(...)"
+        elif isinstance(sent, str):
+            text += ": name the receiver first, and then give an instance of a message"
+        elif isinstance(sent, int | float | bytes | list | tuple | set | dict | None):
+            text += ": put it in a field of a class that is decorated with @message"
+        elif kind != "coroutine":
             text += f": decorate class {kind} with @message and send an instance of it"
         super().__init__(text)
 
@@ -68,11 +75,11 @@ class MessageMutated(ProtocolUsageError):
 class InvalidWatchedField(ProtocolUsageError, TypeError):
     """A watched field holds something other than plain data."""
 
-    def __init__(self, node: str, field: str, value: object) -> None:
+    def __init__(self, node: str, field: str, reason: str) -> None:
         super().__init__(
-            f"{node}.{field} is watched, but holds a {type(value).__name__}: watch "
+            f"{node}.{field} is watched, but {reason}. You can watch "
             "numbers, strings, enums, messages, and lists, tuples, sets or dicts of "
-            "them, or watch a property that returns such data"
+            "them, or a property that returns such data"
         )
 
 

@@ -198,8 +198,7 @@ class Node:
         """
         return self._host.spawn(workflow)
 
-    @coroutine
-    def sleep(self, delay: float) -> Generator[float, None, None]:
+    async def sleep(self, delay: float) -> None:
         """Suspend the task for ``delay`` seconds: ``await self.sleep(0.5)``.
 
         Raises:
@@ -208,7 +207,7 @@ class Node:
         if not (type(delay) is float and 0.0 <= delay < inf):
             delay = seconds("the delay of sleep()", delay)
         try:
-            yield delay
+            await _suspend(delay)
         except RuntimeError:
             raise ProtocolUsageError(AWAITED_OUTSIDE) from None
 
@@ -283,6 +282,12 @@ class Node:
     def note(self, text: str, **facts: Any) -> None:
         """Add an annotation to the trace, with named plain-data values as details."""
         self._host.note(text, facts)
+
+
+@coroutine
+def _suspend(delay: float) -> Generator[float, None, None]:
+    """Hand a delay to the host. Python would not warn if this were never awaited."""
+    yield delay
 
 
 def _can_replace(new: object, old: object) -> bool:

@@ -6,6 +6,7 @@ from collections import Counter, deque
 from collections.abc import Callable, Sequence
 from itertools import compress, zip_longest
 from operator import attrgetter, is_
+from random import Random
 from typing import TYPE_CHECKING, Any
 from zlib import crc32
 
@@ -55,6 +56,7 @@ class Machine:
         self.kind = kind.__name__
         self.watched = tuple(dict.fromkeys(kind.watched))
         self._read_watched = reader(self.watched)
+        self.fixed_seed = crc32(name.encode())  # See reseed.
         self.clock = Clock()
         self.disk = SimDisk(
             name, world.disk_model, world.rng_for(f"disk of {name}"), self
@@ -111,7 +113,7 @@ class Machine:
         self.lives += 1
         self.disk.off = False
         node = self._make_node()
-        rng = self.world.rng_for(f"{self.name}, life {self.lives}")
+        rng = self.new_rng()
         self.process = Process(self, node, self.world.peers_of(self.name), rng)
         self.review()
         self.world.put("start", self.name)
@@ -159,12 +161,15 @@ class Machine:
         self.backlog = deque(event for event in self.backlog if event[NUMBER] != number)
         return waiting
 
+    def new_rng(self) -> Random:
+        """Return the random generator with which the current incarnation starts."""
+        return self.world.rng_for(f"{self.name}, life {self.lives}")
+
     def reseed(self) -> None:
         """Reset the random generators, making future draws independent of the past."""
-        seed = crc32(self.name.encode())
-        self.disk.rng.seed(seed)
+        self.disk.rng.seed(self.fixed_seed)
         if self.process is not None:
-            self.process.rng.seed(seed)
+            self.process.rng.seed(self.fixed_seed)
 
     def pause(self) -> None:
         """Stop handling events while time passes, as in a long garbage collection."""
@@ -345,5 +350,5 @@ class Machine:
     def _copy(self, field: str, value: Any) -> Any:
         try:
             return deep_copy(value)
-        except TypeError:
-            raise InvalidWatchedField(self.name, field, value) from None
+        except TypeError as error:
+            raise InvalidWatchedField(self.name, field, str(error)) from None

@@ -24,7 +24,8 @@ def test_a_shortest_schedule_breaks_each_naive_design_but_not_raft(
         hunt.invariant,
         hunt.check.moves,
     )
-    assert found.trace.violation is not None and not found.remarks
+    assert found.trace.violation is not None
+    assert all("random choice" in remark for remark in found.remarks)  # Timeouts.
     assert hunt.verdict(Raft) == ()
 
 

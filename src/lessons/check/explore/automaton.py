@@ -75,6 +75,8 @@ class Automaton:
         self._known: dict[Reading, LocalState] = {}
         self.learned = 0  # The number of transitions computed by running the node.
         self.unread = ""  # The object that prevented fingerprinting, if any.
+        self.has_drawn = False  # Whether the node has made a random choice.
+        self.unhandled: set[str] = set()  # The handlers that it has lacked.
         self.start = self._state(make(), None)
 
     def step(self, state: LocalState, move: Move) -> Step:
@@ -97,6 +99,8 @@ class Automaton:
     def _state(
         self, run: SingleNodeDriver, history: tuple[LocalState, Move] | None
     ) -> LocalState:
+        self.has_drawn |= run.has_drawn
+        self.unhandled.update(run.machine.unhandled)
         view = self._views.of(run.machine)
         up = run.machine.process is not None
         try:

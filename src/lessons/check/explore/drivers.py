@@ -4,7 +4,8 @@ from __future__ import annotations
 
 from collections import defaultdict
 from dataclasses import dataclass
-from itertools import count
+from itertools import count, permutations
+from random import Random
 from typing import Any
 
 from lessons.check.explore.driver import TICK, Driver
@@ -57,7 +58,16 @@ class SingleNodeDriver(Driver):
         self.world.review()
         self.machine = self.world.machine(name)
         self._foreign = count(-1, -1)
+        self.has_drawn = False  # Whether the node has used its random generator.
         self.begin([name])
+
+    def _run(self, machine: Machine | None, event: Entry) -> list[Packet]:
+        before = self.machine.process
+        sent = super()._run(machine, event)
+        if machine is self.machine and (process := before or machine.process):
+            unused = Random(machine.fixed_seed) if before else machine.new_rng()
+            self.has_drawn |= process.rng.getstate() != unused.getstate()
+        return sent
 
     def delivery(self, move: Move) -> tuple[Any, ...]:
         """Build the message as if its sender were running in this simulation."""
@@ -140,6 +150,12 @@ class ClusterDriver(Driver):
         super().__init__(sim, packets, after, flight)
         self.under_way: dict[Packet, list[Entry]] = defaultdict(list)
         self.begin(list(self.world.machines))
+
+    def _stop_time(self, flight: float) -> None:
+        """Remember the links of the simulation, which are about to be replaced."""
+        pairs = permutations(self.world.machines, 2)
+        self.links = list(map(self.world.traffic.link, pairs))
+        super()._stop_time(flight)
 
     def sent(self, event: Entry) -> Packet:
         packet = super().sent(event)

@@ -2,7 +2,7 @@
 
 from __future__ import annotations
 
-from collections.abc import Callable, Collection, Iterable
+from collections.abc import Callable, Collection, Iterable, Iterator
 from math import inf
 from time import monotonic
 
@@ -26,7 +26,10 @@ class Explorer:
     any point after it was sent, or never. A timer may fire at any point after it was
     set. Scheduled faults happen in their given order, each at any point. Clocks are
     stopped, and the random generator is reseeded before each event, so the outcomes of
-    random choices are not explored.
+    random choices are not explored. The result's remarks say when this matters.
+
+    The explorer checks only invariants, so it cannot report a deadlock or any other
+    lack of progress. For those, use ``sweep`` with a final check.
 
     Args:
         build: Returns a new, identical ``Simulation`` that has not started.
@@ -82,6 +85,8 @@ class Explorer:
         self._packets = Packets()
         first = self._together(())
         nodes = list(first.world.machines)
+        self._links = first.links
+        self._copies = copies
         clients = first.world.clients
         bounds = Bounds(
             nodes,
@@ -142,12 +147,14 @@ class Explorer:
             return self._violated(self._search.broken, self._search.attempt())
         if not bound:
             self._compare()
+        automata = self._system.automata
         return ExplorationResult(
             "bounded" if bound else "exhausted",
             self.stats,
             bound,
-            remarks=self._remarks(),
+            remarks=tuple(self._remarks()),
             unchecked=self._system.checker.unchecked(),
+            unhandled=tuple(sorted({it for each in automata for it in each.unhandled})),
         )
 
     def _resume(
@@ -200,7 +207,7 @@ class Explorer:
             "",
             finding,
             schedule,
-            self._remarks(),
+            tuple(self._remarks()),
             self._replay,
         )
 
@@ -221,17 +228,23 @@ class Explorer:
                     )
                 )
 
-    def _remarks(self) -> tuple[str, ...]:
-        unread = (
-            (each.start.view.state.name, each.unread)
-            for each in self._system.automata
-            if each.unread
-        )
-        return tuple(
-            f"{name} holds {what}, which cannot be compared, so its states are "
-            "distinguished by their full history"
-            for name, what in unread
-        )
+    def _remarks(self) -> Iterator[str]:
+        """Describe what the search has ignored, and what it could not do."""
+        if any(link.reorder == 0 for link in self._links):
+            yield "the explorer reorders messages even on a link with reorder=0"
+        if any(link.duplicate for link in self._links) and not self._copies:
+            yield "a link duplicates messages, but the explorer was given copies=0"
+        nodes = dict(zip(self._system.names, self._system.automata, strict=True))
+        if gamblers := ", ".join(name for name in nodes if nodes[name].has_drawn):
+            yield f"only one outcome of each random choice was tried, on {gamblers}"
+        for name, automaton in nodes.items():
+            for handler in sorted(automaton.unhandled):
+                yield f"{name} dropped a message, because it has no method {handler}"
+            if automaton.unread:
+                yield (
+                    f"{name} holds {automaton.unread}, which cannot be compared, so "
+                    "its states are distinguished by their full history"
+                )
 
     # Building
 

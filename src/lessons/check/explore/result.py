@@ -7,6 +7,7 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
+from lessons.check.consistency.formatting import counted
 from lessons.check.explore.invariants import Finding
 from lessons.check.explore.transitions import Move, describe
 from lessons.trace import Trace, TraceEvent
@@ -34,15 +35,18 @@ class ExplorationStats:
 
     def __str__(self) -> str:
         return (
-            f"{self.states:,} states, {self.transitions:,} transitions, depth "
-            f"{self.depth}, "
-            f"{self.learned:,} node events executed"
+            f"{counted(self.states, 'state')}, "
+            f"{counted(self.transitions, 'transition')}, depth {self.depth}, "
+            f"{counted(self.learned, 'node event')} executed"
         )
 
 
 @dataclass(frozen=True)
 class ExplorationResult:
     """The result of ``Explorer.run``.
+
+    It is truthy only if it ``holds`` and no invariant is ``unchecked``, so a test can
+    be written as ``assert Explorer(build).run()``.
 
     Attributes:
         outcome: "exhausted" if every schedule within the bounds satisfies the
@@ -52,9 +56,10 @@ class ExplorationResult:
         bound: The limit that stopped a bounded search: "depth", "states" or "seconds".
         finding: The violation, if any.
         schedule: A shortest sequence of moves that causes the violation.
-        remarks: Caveats, such as nodes whose states could not be compared.
+        remarks: What the search ignored, such as a node's random choices.
         rerun: Runs a schedule and returns its trace.
         unchecked: The names of the invariants that had nothing to examine.
+        unhandled: The handlers that a node lacked when it received a message.
     """
 
     outcome: Outcome
@@ -65,6 +70,19 @@ class ExplorationResult:
     remarks: tuple[str, ...] = ()
     rerun: Callable[[tuple[Move, ...]], Trace] | None = None
     unchecked: tuple[str, ...] = ()
+    unhandled: tuple[str, ...] = ()
+
+    @property
+    def holds(self) -> bool:
+        """Whether the search made a move, and finished without finding a violation.
+
+        As in a sweep, a message that had no handler counts as a failure.
+        """
+        is_exhausted = self.outcome == "exhausted"
+        return is_exhausted and self.transitions > 0 and not self.unhandled
+
+    def __bool__(self) -> bool:
+        return self.holds and not self.unchecked
 
     @property
     def states(self) -> int:
@@ -114,14 +132,15 @@ class ExplorationResult:
         return self.trace.transcript(*kinds)
 
     def __str__(self) -> str:
+        return "\n".join([self._verdict(), *(f"Note: {it}." for it in self.remarks)])
+
+    def _verdict(self) -> str:
         if self.finding is not None:
-            found = (
-                f"{self.finding.invariant} is broken: {self.finding.reason}. The "
-                "shortest schedule"
-            )
+            reason = self.finding.reason.removesuffix(".")
             return (
-                f"violated: {found} has {len(self.schedule)} moves "
-                f"({self.stats}):\n{describe(self.schedule)}"
+                f"violated: {self.finding.invariant} is broken: {reason}. The shortest "
+                f"schedule has {counted(len(self.schedule), 'move')} ({self.stats}):\n"
+                f"{describe(self.schedule)}"
             )
         but = "".join(f"; {name} had nothing to check" for name in self.unchecked)
         if self.outcome == "bounded":

@@ -26,6 +26,9 @@ MAX_LISTED = 20
 class IsolationResult:
     """The result of ``check_isolation``. In a notebook it is displayed with figures.
 
+    Whether a history is acceptable depends on the level, so ``bool(result)`` raises
+    TypeError. Write ``assert result.allows("serializable")``.
+
     Attributes:
         transactions: The number of transactions in the history.
         anomalies: The anomalies, most severe first. Cycles are represented by short
@@ -39,6 +42,12 @@ class IsolationResult:
     anomalies: tuple[Anomaly, ...]
     order: Order = "none"
     reads: int = 0
+
+    def __bool__(self) -> bool:
+        raise TypeError(
+            "an isolation result is neither true nor false: ask it whether it "
+            'allows(level), as in result.allows("serializable")'
+        )
 
     @property
     def is_empty(self) -> bool:

@@ -57,7 +57,7 @@ class Size:
 
 @dataclass(frozen=True)
 class ShrinkResult:
-    """The result of ``shrink``.
+    """The result of ``shrink``. It is a failing run, so ``bool()`` raises TypeError.
 
     Attributes:
         failure: The smallest failing case found.
@@ -77,6 +77,9 @@ class ShrinkResult:
     runs: int
     minimal: bool
     result: CaseResult = field(repr=False, compare=False)
+
+    def __bool__(self) -> bool:
+        raise TypeError("a shrunk run always fails: assert on a sweep or a replay")
 
     @property
     def trace(self) -> Trace:
@@ -101,10 +104,10 @@ class ShrinkResult:
         caveat = "" if self.minimal else " (run limit reached)"
         if self.after.events > self.before.events:
             caveat += ". Removing faults can add events, because more gets done"
+        failure = str(self.failure).removesuffix(".")  # It may end with a sentence.
         return (
-            f"{self.failure}: reduced to {', '.join(parts)} and {events} (from "
-            f"{self.before.events:,}) "
-            f"in {counted(self.runs, 'run')}{caveat}."
+            f"{failure}: reduced to {', '.join(parts)} and {events} (from "
+            f"{self.before.events:,}) in {counted(self.runs, 'run')}{caveat}."
         )
 
     def table(self) -> Table:

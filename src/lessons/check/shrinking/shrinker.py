@@ -73,7 +73,8 @@ class Shrinker:
         if finding is None:
             raise NotReproduced(
                 f"seed {self.case.seed}: the case does not fail with this code and "
-                "these parameters"
+                "these parameters. If it failed before, a node may use the modules "
+                "random or time instead of self.rng and self.now"
             )
         return finding
 

@@ -72,6 +72,8 @@ class SweepResult:
     """The result of ``sweep``.
 
     Seeds and failures are in the order of the given seeds, whichever engine ran them.
+    The result is truthy only if it ``holds`` and no property is ``unchecked``, so a
+    test can be written as ``assert sweep(...)``.
 
     Attributes:
         sweep: The scenario.
@@ -131,8 +133,11 @@ class SweepResult:
 
     @property
     def holds(self) -> bool:
-        """Whether every seed was run and passed."""
-        return not self.failures and not self.left
+        """Whether there was at least one seed, and every seed was run and passed."""
+        return bool(self.seeds) and not self.failures and not self.left
+
+    def __bool__(self) -> bool:
+        return self.holds and not self.unchecked
 
     @property
     def rate(self) -> float:

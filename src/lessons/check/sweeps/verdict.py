@@ -62,7 +62,7 @@ class NotBuilt(LessonsError):
 
 @dataclass(frozen=True, repr=False)
 class CaseResult:
-    """The result of running one case.
+    """The result of running one case. It is truthy if every property was seen to hold.
 
     Attributes:
         sim: The simulation in its final state, or None if it could not be built.
@@ -90,6 +90,9 @@ class CaseResult:
         if self.finding and self.finding.kind is FindingKind.FINAL_CHECK:
             return self.sim.trace.with_violation(self.finding.name, self.finding.reason)
         return self.sim.trace
+
+    def __bool__(self) -> bool:
+        return self.finding is None and not self.unchecked
 
     def __repr__(self) -> str:
         return str(self.finding or "no failure")

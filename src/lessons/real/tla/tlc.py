@@ -43,7 +43,7 @@ DEPTH = re.compile(r"The depth of the complete state graph search is (\d+)")
 
 @dataclass(frozen=True)
 class TlcResult:
-    """The result of a TLC run.
+    """The result of a TLC run. It is truthy if TLC found states, and no violation.
 
     Attributes:
         broken: The name of the violated property, or "" if there is none.
@@ -60,6 +60,9 @@ class TlcResult:
     depth: int
     printed: tuple[str, ...]
     text: str
+
+    def __bool__(self) -> bool:
+        return self.distinct > 0 and not self.broken
 
 
 def tlc(

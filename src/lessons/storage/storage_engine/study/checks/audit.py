@@ -26,6 +26,9 @@ class AuditResult:
     crash: Crash | None = None
     reason: str = ""
 
+    def __bool__(self) -> bool:
+        return self.crashes_checked > 0 and not self.invariant
+
 
 @dataclass(frozen=True)
 class PowerCutCheck:

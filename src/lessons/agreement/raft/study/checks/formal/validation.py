@@ -27,7 +27,7 @@ PASSED = re.compile(r'<<"passed", (\d+), (\d+)>>')
 
 @dataclass(frozen=True)
 class SpecVerdict:
-    """The result of validating one run.
+    """The result of validating one run. It is truthy if the run is ``accepted``.
 
     Attributes:
         steps: The number of steps in the run.
@@ -47,6 +47,9 @@ class SpecVerdict:
     def accepted(self) -> bool:
         """Whether the run is non-empty and the specification allows all of it."""
         return 0 < self.steps == self.passed and not self.broken
+
+    def __bool__(self) -> bool:
+        return self.accepted
 
     def __str__(self) -> str:
         if self.broken:
