@@ -215,6 +215,13 @@ def method_list(cls: type) -> Iterator[str]:
         yield from lines
 
 
+def is_list_of_names(export: object) -> bool:
+    """Return whether a constant is a tuple of names, or a dict with names as keys."""
+    if not isinstance(export, tuple | dict) or not export:
+        return False
+    return all(isinstance(each, str) and each.isidentifier() for each in export)
+
+
 def document(
     package: ModuleType, names: Iterable[str], compact: bool = False
 ) -> Iterator[str]:
@@ -243,6 +250,10 @@ def document(
                 yield f"   :value: {export!r}"
             else:
                 yield f"   :type: {type(export).__name__}"
+                if is_list_of_names(export):
+                    label = "Keys" if isinstance(export, dict) else "Items"
+                    names_in_it = ", ".join(f"``{each}``" for each in export)
+                    yield from ("", f"   {label}: {names_in_it}.")
         yield ""
     yield from ("```", "")
 

@@ -9,7 +9,7 @@ F = TypeVar("F", bound=Callable[..., object])
 
 
 def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
-    """Declare an invariant, which the simulator checks after every event.
+    """Declare an invariant, which is checked whenever the visible state changes.
 
     An invariant is a function of the cluster's ``State``. It returns None or True if it
     holds, and otherwise False or a string that describes the violation::
@@ -17,10 +17,14 @@ def invariant(statement: str, cite: str = "") -> Callable[[F], F]:
         @invariant("At most one leader is elected per term.", cite="Raft, section 5.2")
         def ElectionSafety(state): ...
 
+    The simulator checks it when a watched field changes, a node starts or a fault is
+    injected. An event that does none of these leaves the ``State`` as it was.
+
     An invariant that needs to remember earlier states is a class with a ``__call__``
     method, and every run gets its own instance. If the constructor takes one argument,
-    it receives ``sim.world``, which gives access to state that the nodes do not list as
-    watched.
+    it receives ``sim.world``, whose ``running(kind)`` returns the node objects of a
+    class. A change to their unwatched state does not trigger a check, so a violation
+    there can be missed: watch every field that an invariant depends on.
 
     An invariant that looks for a field or a class that no node has could never fail, so
     it is reported as not checked. If a chapter has a watched version of one of the

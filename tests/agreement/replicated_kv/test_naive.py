@@ -51,6 +51,14 @@ def test_history_reveals_every_bug_except_the_watch_bug(
     assert broken.check.linearizability(KVServer).holds is True
 
 
+@EACH
+def test_the_run_that_is_shown_violates_the_stated_invariant(
+    broken: Counterexample,
+) -> None:
+    failure = broken.failure()
+    assert failure is not None and failure.name == broken.invariant
+
+
 @pytest.mark.parametrize("broken", VISIBLE, ids=lambda broken: broken.naive.__name__)
 def test_two_operations_suffice_for_a_violation(broken: Counterexample) -> None:
     judgement = broken.check.linearizability(broken.naive)

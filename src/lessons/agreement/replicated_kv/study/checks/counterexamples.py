@@ -29,6 +29,7 @@ from lessons.minimal import replicated_kv as minimal
 
 if TYPE_CHECKING:
     from lessons.check import ConsistencyResult
+    from lessons.check.counterexamples import Failure
     from lessons.check.sweeps.case import Seed
     from lessons.sim import Simulation
     from lessons.trace import Trace
@@ -42,6 +43,10 @@ class StoreCheck(SimulationCheck):
     def __call__(self, version: type[KVServer]) -> tuple[str, ...]:
         """Return the violated invariants, including linearizability."""
         return super().__call__(audited(version))
+
+    def failure(self, version: type[KVServer]) -> Failure | None:
+        """Return the run with the first of those violations, or None."""
+        return super().failure(audited(version))
 
     def run(
         self,

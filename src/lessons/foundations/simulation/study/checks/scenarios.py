@@ -62,7 +62,7 @@ def counter_run(
         network: The model of every link.
         nemesis: The random faults to inject, if any.
         until: The virtual time, in seconds, at which faults stop.
-        invariants: The invariants to check after every event.
+        invariants: The invariants to check during the run.
         **parameters: Passed to the clients.
     """
     sim = Simulation(

@@ -1,4 +1,4 @@
-"""The database's guarantees: four are checked after every event, four at the end."""
+"""The database's guarantees: four are checked during a run, four at the end."""
 
 from __future__ import annotations
 
