@@ -58,6 +58,18 @@ def test_the_sweep_finds_a_mistake(tmp_path, old, new, violated):
     assert next(failures).finding.name == violated
 
 
+@pytest.mark.parametrize(("position", "status"), [("HEAD", 0), ("TAIL", 1)])
+def test_the_readers_test_passes_only_with_the_fix(tmp_path, position, status):
+    module = MODULE.replace("read_from = HEAD", f"read_from = {position}")
+    (tmp_path / "chain.py").write_text(module)
+    command = [sys.executable, "-m", "pytest", "chain.py"]
+    done = subprocess.run(
+        command, cwd=tmp_path, capture_output=True, timeout=COMMAND_TIMEOUT
+    )
+    assert done.returncode == status
+    assert (b"Linearizable" in done.stdout) == bool(status)
+
+
 @pytest.mark.parametrize("client", ["ChainClient", "SafeClient"])
 def test_the_challenge_is_solved_only_without_the_fix(tmp_path, client):
     def source(name):
