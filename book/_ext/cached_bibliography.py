@@ -23,15 +23,16 @@ class CachedBibtexDomain(BibtexDomain):
         return super().env_updated()
 
 
-def omit_plain_entries(app: Sphinx, page: str, source: list[str]) -> None:
-    """Remove the section that repeats some entries for readers in JupyterLab."""
+def list_all_entries(app: Sphinx, page: str, source: list[str]) -> None:
+    """Put the full list in place of the few entries that are there for JupyterLab."""
     if page == "book/bibliography":
-        source[0] = source[0].partition("\n## ")[0]
+        introduction = source[0].partition("\n## ")[0]
+        source[0] = introduction + "\n\n```{bibliography}\n:all:\n```\n"
 
 
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.setup_extension("sphinxcontrib.bibtex")
     app.add_domain(CachedBibtexDomain, override=True)
-    app.connect("source-read", omit_plain_entries)
+    app.connect("source-read", list_all_entries)
     return {"parallel_read_safe": True, "parallel_write_safe": True}

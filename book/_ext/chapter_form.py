@@ -3,6 +3,8 @@
 - A section whose title begins with "Deeper:" is folded.
 - An exercise and its cells are put in one box.
 - A quotation that begins with a bold title, such as an algorithm, is put in a box.
+- Paragraphs that begin with a bold term and a line break become a definition list, or
+  in the glossary, its entries.
 - A ``%%minimal`` cell is shown as a listing with a caption.
 - A cell names the earlier examples whose results it uses.
 - The paragraph above a cell tagged ``edit-test`` names the button that runs that cell.
@@ -19,6 +21,7 @@ import re
 from collections.abc import Iterator
 from functools import cache
 from html import escape
+from textwrap import indent
 from typing import Any
 
 from docutils import nodes
@@ -35,6 +38,7 @@ FIRST_SECTIONS = ("Why it exists", "The problem")  # Of a chapter, and a case st
 DEEPER = "Deeper:"
 EXERCISE = re.compile(r"Exercise \d+: |Write it yourself$")
 GLOSSARY = "book/glossary"
+ENTRY = re.compile(r"^\*\*(.+)\*\*\\\n((?:.+\n?)+)", re.M)
 PROJECT = re.compile(r"(?<=\.\./)src/lessons/(projects/\w+)/README\.md(?=[)#])")
 BIBLIOGRAPHY = "book/bibliography"
 FORMULA = re.compile(r"\S*(?:\s[+=<>≤≥≈⊔\N{MINUS SIGN}\N{MULTIPLICATION SIGN}]\s\S*)+")
@@ -46,6 +50,41 @@ WORK = '<details class="lesson-work"><summary>Open the exercise</summary>'
 def link_to_projects(app: Sphinx, page: str, source: list[str]) -> None:
     """Retarget links to a README, which notebooks use because Jupyter can show it."""
     source[0] = PROJECT.sub(r"book/\1.md", source[0])
+
+
+def declare_terms(app: Sphinx, page: str, source: list[str]) -> None:
+    """Put each section's entries in the directive that gives terms their anchors."""
+    if page != GLOSSARY:
+        return
+    parts = []
+    for section in re.split(r"(?m)^(?=## )", source[0]):
+        parts.append(ENTRY.sub("", section))
+        if found := ENTRY.findall(section):
+            entries = [f"{term}\n{indent(text, '  ')}" for term, text in found]
+            parts += ["```{glossary}", *entries, "```"]
+    source[0] = "\n".join(parts)
+
+
+def list_definitions(app: Sphinx, doctree: nodes.document) -> None:
+    """Turn each series of paragraphs that define terms into a definition list."""
+    for paragraph in list(doctree.findall(nodes.paragraph)):
+        # MyST adds empty texts, and writes a line break once for each output format.
+        match [child for child in paragraph.children if child.astext()]:
+            case [nodes.strong() as term, nodes.raw() as html, nodes.raw(), *rest] if (
+                html.astext().strip() == "<br />"
+            ):
+                item = nodes.definition_list_item(
+                    "",
+                    nodes.term("", "", *term.children),
+                    nodes.definition("", nodes.paragraph("", "", *rest)),
+                )
+                previous = paragraph.previous_sibling()
+                if isinstance(previous, nodes.definition_list):
+                    previous.append(item)
+                    paragraph.parent.remove(paragraph)
+                else:
+                    listed = nodes.definition_list("", item, classes=["simple", "myst"])
+                    paragraph.replace_self(listed)
 
 
 def shape(app: Sphinx, doctree: nodes.document) -> None:
@@ -272,17 +311,19 @@ def meanings(glossary: nodes.document) -> Iterator[tuple[str, str]]:
 
 
 def without_citations(definition: nodes.Node) -> str:
-    """Return a definition as one line, without the keys of its unresolved citations."""
+    """Return a definition as one line, without its citations: the links with titles."""
     text = " ".join(definition.astext().split())
-    for reference in definition.findall(addnodes.pending_xref):
-        if reference.get("refdomain") == "cite":
-            text = text.replace(f" {reference.astext()}", "", 1)
-    return text
+    for link in definition.findall(nodes.Element):
+        if link.get("reftitle") or link.get("title"):
+            text = text.replace(link.astext(), "", 1)
+    return re.sub(r" \((; )*\)", "", text)
 
 
 def setup(app: Sphinx) -> dict[str, object]:
     """Register the extension with Sphinx."""
     app.connect("source-read", link_to_projects)
+    app.connect("source-read", declare_terms)
+    app.connect("doctree-read", list_definitions, priority=899)
     app.connect("doctree-read", shape, priority=900)
     app.connect("doctree-read", link_to_listings, priority=900)
     app.connect("doctree-read", join_formulas, priority=901)

@@ -22,10 +22,10 @@ PAGES = {
     "linking": "# Linking\n\n[](#label)",
     "naming": "# Naming\n\n{py:class}`lessons.minimal.derived.Added`",
     "formal": "# Formal\n\n```{literalinclude} ../spec/a.tla\n:language: text\n```",
-    "glossary": "# Glossary\n\n:::{glossary}\nQuorum\n  Most nodes.\n:::",
+    "glossary": "# Glossary\n\n**Quorum**\\\nMost nodes.",
     "defining": "# Defining\n\n[quorum](glossary.md#term-Quorum)",
     "api": "# API\n\n```{exports} lessons.minimal.derived\n```",
-    "bibliography": "# Works\n\n```{bibliography}\n:all:\n```",
+    "bibliography": "# Works",
     "unrelated": "# Unrelated\n\n```{py:function} indexed()\n```",
 }
 FILES = {

@@ -19,14 +19,22 @@ from tools.notebooks.files import (
 )
 from tools.notebooks.links import (
     BIBLIOGRAPHY,
+    DEFINITION,
+    GLOSSARY,
     bibliography_page,
     broken_links,
     curriculum,
     expand,
+    glossary_page,
 )
 from tools.notebooks.listings import problems_of_listings, refresh, selector_of
-from tools.notebooks.rules import problems_in
-from tools.notebooks.shape import SECTIONS, problems_of_prerequisites, problems_of_shape
+from tools.notebooks.rules import problems_in, problems_of
+from tools.notebooks.shape import (
+    SECTIONS,
+    problems_of_markdown,
+    problems_of_prerequisites,
+    problems_of_shape,
+)
 from tools.notebooks.text import from_text, to_text
 
 MINIMAL = "import math\n\n\nclass A:\n    x = 1\n\n    def f(self):\n        return 2\n"
@@ -181,12 +189,37 @@ def test_listings_must_equal_the_whole_file(
     assert problem in " ".join(problems_of_listings(listed(*selectors), minimal))
 
 
-def test_an_extra_section_is_allowed_but_a_directive_is_not() -> None:
+def test_an_extra_section_is_allowed() -> None:
     headings = "".join(f"## {title}\n" for title in [*SECTIONS, "A second subject"])
     text = f"# Title\n{headings}### Predict: why?\n### Exercise 1: Do it\n"
     assert list(problems_of_shape(from_text(text))) == []
-    noted = from_text(text + "```{note}\nHello.\n```")
-    assert "uses the directive {note}" in next(problems_of_shape(noted))
+
+
+@pytest.mark.parametrize(
+    "myst",
+    [
+        "```{note}\nHello.\n```",
+        ":::{glossary}\nquorum\n  Most nodes.\n:::",
+        "`Safety`\n: Nothing bad happens.",
+        "> Safety\n>\n> : Nothing bad happens.",
+        "Press {kbd}`Enter`.",
+        "See {term}`quorum`.",
+        "(label)=",
+        "Yes.[^1]\n\n[^1]: Mostly.",
+    ],
+)
+def test_syntax_that_only_myst_knows_is_refused_outside_code(myst: str) -> None:
+    assert any(": write" in it or "role" in it for it in problems_of(from_text(myst)))
+    assert not list(problems_of_markdown(f"````text\n{myst}\n````"))
+
+
+def test_the_glossary_and_the_bibliography_are_plain_markdown() -> None:
+    glossary = GLOSSARY.read_text("utf8")
+    assert glossary == glossary_page(), "run make notebooks"
+    assert not list(problems_of_markdown(glossary + BIBLIOGRAPHY.read_text("utf8")))
+    # The site would put any other paragraph above its section's entries.
+    sections = DEFINITION.sub("", glossary).partition("\n## ")[2]
+    assert all(line.startswith("## ") for line in sections.split("\n")[1:] if line)
 
 
 def test_prerequisites_must_be_linked_under_the_title() -> None:

@@ -23,7 +23,13 @@ from tools.notebooks.files import (
     text_of,
     write,
 )
-from tools.notebooks.links import BIBLIOGRAPHY, bibliography_page, curriculum
+from tools.notebooks.links import (
+    BIBLIOGRAPHY,
+    GLOSSARY,
+    bibliography_page,
+    curriculum,
+    glossary_page,
+)
 from tools.notebooks.normal import normalise
 from tools.notebooks.rules import problems_in
 from tools.notebooks.text import edited, from_text, to_text
@@ -55,8 +61,10 @@ def main() -> int:
     paths = options.notebooks or [*all_notebooks(), *GUIDES]
     if options.command == "check":
         return _check(paths, failed=0)
-    if (page := bibliography_page()) != BIBLIOGRAPHY.read_text(encoding="utf8"):
-        BIBLIOGRAPHY.write_text(page, encoding="utf8", newline="\n")
+    pages = {BIBLIOGRAPHY: bibliography_page(), GLOSSARY: glossary_page()}
+    for path, page in pages.items():
+        if page != path.read_text(encoding="utf8"):
+            path.write_text(page, encoding="utf8", newline="\n")
     return _check(paths, run_all(paths, options.workers))
 
 

@@ -22,6 +22,7 @@ from tools.notebooks.shape import (
     CASE_STUDY_SECTIONS,
     OPTIONAL_IN_ELECTIVES,
     SECTIONS,
+    problems_of_markdown,
     problems_of_prerequisites,
     problems_of_shape,
 )
@@ -88,6 +89,8 @@ def _check_cells(notebook: Notebook) -> Iterator[str]:
     expected = 0
     for number, cell in enumerate(notebook["cells"], start=1):
         if cell["cell_type"] != "code":
+            for problem in problems_of_markdown(source_of(cell)):
+                yield f"cell {number}: {problem}"
             continue
         expected += 1
         for problem in (

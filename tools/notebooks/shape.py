@@ -32,7 +32,13 @@ CASE_STUDY_SECTIONS = (
     "Your turn",
 )
 REPEATED_SENTENCE = re.compile(r"\b([A-Z].{20,}[.?!])\s+\1")
-DIRECTIVE = re.compile(r"^[`:]{3,}\{([\w:-]+)\}", re.M)
+CODE_BLOCK = re.compile(r"^(```+)(?:[a-z]+)?\n.*?^\1$", re.M | re.S)
+DIRECTIVE = re.compile(r"^[> ]*[`:]{3,}\{([\w:-]+)\}", re.M)
+#: Inline code, or a role, whose name then precedes it.
+CODE = re.compile(r"(?P<role>\{[\w:-]+\})?(`+)[^`]+\2")
+OLD_DEFINITION = re.compile(r"^[> ]*(.+)\n\n?[> ]*: ", re.M)
+#: A fence of colons, a label, a footnote or a comment.
+OTHER_MYST = re.compile(r"^:::+$|^\([\w-]+\)=$|^\[\^\w+\]:|^% .*", re.M)
 EXERCISE = re.compile(r"^### Exercise \d+: ", re.M)
 
 
@@ -44,7 +50,6 @@ def problems_of_shape(
     found = re.findall(r"^(#+)\s+(.+)$", text, re.M)
     headings = [(len(marks), title.strip()) for marks, title in found]
     yield from _check_headings(headings, sections, optional)
-    yield from _check_portability(text)
     for sentence in REPEATED_SENTENCE.findall(text):
         yield f"repeats a sentence: {sentence}"
     if "Exercises" in sections and not EXERCISE.search(text):
@@ -72,7 +77,7 @@ def _prose(notebook: Notebook) -> str:
     """Return all text cells, without the code blocks in them."""
     cells = [cell for cell in notebook["cells"] if cell["cell_type"] == "markdown"]
     text = "\n\n".join(map(source_of, cells))
-    return re.sub(r"^(```+)(?:[a-z]+)?\n.*?^\1$", "", text, flags=re.M | re.S)
+    return CODE_BLOCK.sub("", text)
 
 
 def _check_headings(
@@ -92,12 +97,17 @@ def _check_headings(
         yield "asks no question: add a heading that begins with 'Predict'"
 
 
-def _check_portability(text: str) -> Iterator[str]:
-    """Find MyST syntax, which plain notebook viewers display as raw text."""
+def problems_of_markdown(markdown: str) -> Iterator[str]:
+    """Find MyST syntax, which JupyterLab and other viewers display as raw text."""
+    text = CODE_BLOCK.sub("", markdown)
     for name in DIRECTIVE.findall(text):
         yield f"uses the directive {{{name}}}: write plain Markdown instead"
-    for role in re.finditer(r"\{[\w:]+\}`[^`\s][^`]*`", text):
-        if ROLE.fullmatch(role[0]):
-            yield f"has the unexpanded role {role[0]}: run make notebooks"
-        elif role[0].startswith(("{doc}", "{ref}", "{numref}", "{cite:")):
-            yield f"uses the role {role[0]}: write a Markdown link instead"
+    for term in OLD_DEFINITION.findall(text):
+        yield f"uses a definition list: write **{term}**\\ and the definition below it"
+    for syntax in OTHER_MYST.findall(text):
+        yield f"uses the MyST syntax {syntax!r}: write plain Markdown instead"
+    for code in CODE.finditer(text):
+        if ROLE.fullmatch(code[0]):
+            yield f"has the unexpanded role {code[0]}: run make notebooks"
+        elif code["role"]:
+            yield f"uses the role {code[0]}: write plain Markdown instead"

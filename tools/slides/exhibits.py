@@ -13,6 +13,7 @@ from mdit_py_plugins.deflist import deflist_plugin
 from lessons.classroom.sections import selected_text
 from lessons.classroom.show import highlight
 from tools.notebooks.files import Cell, source_of, text_of
+from tools.notebooks.links import DEFINITION
 from tools.notebooks.listings import selector_of
 
 MARKDOWN = MarkdownIt().enable("table").use(deflist_plugin)
@@ -37,7 +38,8 @@ def exhibit_of(cell: Cell, show: str, minimal: str) -> str:
         return highlight("\n\n".join(parts))
     if cell["cell_type"] == "code":
         return outputs_of(cell)
-    for block in SyntaxTreeNode(MARKDOWN.parse(source_of(cell))).children:
+    text = DEFINITION.sub(r"\1\n: \2", source_of(cell))  # As deflist_plugin reads it.
+    for block in SyntaxTreeNode(MARKDOWN.parse(text)).children:
         if block.type == "fence":
             language = "python" if block.info in ("py", "python") else "text"
             return highlight(block.content, language)
