@@ -12,8 +12,10 @@ import pytest
 from make import LAB_OPTIONS
 from tests.browser import save_screenshot
 from tests.lab.browser.visitor import Visitor
+from tests.source import ROOT
 from tests.viz.browser.driving import position
 from tests.viz.browser.student import TIMEOUT, Student, jupyterlab
+from tools.notebooks.files import read
 from tools.notebooks.links import expand
 
 if TYPE_CHECKING:
@@ -135,13 +137,13 @@ def notebook(source: str) -> str:
     )
 
 
-def notebook_of(cell: dict[str, object]) -> str:
-    """A notebook of this cell."""
+def notebook_of(cell: dict[str, object], *others: dict[str, object]) -> str:
+    """A notebook of these cells."""
     cell |= {"id": "one", "metadata": {}}
     kernel = {"display_name": "Python 3", "language": "python", "name": "python3"}
     return json.dumps(
         {
-            "cells": [cell],
+            "cells": [cell, *others],
             "metadata": {"kernelspec": kernel},
             "nbformat": 4,
             "nbformat_minor": 5,
@@ -157,7 +159,9 @@ def lab(tmp_path_factory: pytest.TempPathFactory) -> Iterator[str]:
     cells["containers"] = CONTAINERS
     for name, cell in cells.items():
         (tmp_path / f"{name}.ipynb").write_text(notebook(cell.strip()))
-    words = notebook_of({"cell_type": "markdown", "source": WORDS})
+    chapter = read(ROOT / "notebooks/agreement/raft.ipynb")
+    task = next(cell for cell in chapter["cells"] if "lesson-task" in str(cell))
+    words = notebook_of({"cell_type": "markdown", "source": WORDS}, task)
     (tmp_path / "notebooks" / "part").mkdir(parents=True)
     (tmp_path / "notebooks" / "part" / "words.ipynb").write_text(words)
     with jupyterlab(tmp_path, LAB_OPTIONS) as address:
@@ -182,17 +186,16 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
     page: Page, lab: str
 ) -> None:
     page.goto(f"{lab}/lab/tree/notebooks/part/words.ipynb?reset")
-    cited = page.locator(".myst a[href^='https://doi.org/10.1145/']")
+    cited = page.locator(".jp-MarkdownCell a[href^='https://doi.org/10.1145/']")
     cited.wait_for(timeout=TIMEOUT)
     assert cited.inner_text() == "Lamport 1978"
-    cited.hover()
     assert "Time, Clocks" in (cited.get_attribute("title") or "")
     for link, entry in (("Nygard 2007", "nygard07"), ("replicas", "replica")):
         page.get_by_role("link", name=link).click()
         page.wait_for_function(
-            """(entry) => [...document.querySelectorAll(".jp-MarkdownViewer p")].some(
-                it => it.textContent.split("\\n").includes(entry)
-                    && it.getBoundingClientRect().top < 300)""",
+            """(entry) => [...document.querySelectorAll(".jp-MarkdownViewer strong")]
+                .filter(it => it.textContent === entry)
+                .some(it => Math.abs(it.getBoundingClientRect().top) < 300)""",
             arg=entry,
         )
 

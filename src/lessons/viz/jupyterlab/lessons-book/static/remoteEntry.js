@@ -28,11 +28,11 @@
   async function openEntry(app, path, term) {
     const request = { path, factory: "Markdown Preview", options: { mode: "split-right" } };
     const preview = await app.commands.execute("docmanager:open", request);
-    // An entry is a paragraph with the term or key on its first line. The preview is rendered asynchronously.
+    // An entry's paragraph starts with its terms or its key in bold. The preview is rendered asynchronously.
     for (let tries = 0; preview && term && tries < 50; tries++) {
-      const entries = [...preview.node.querySelectorAll("p")];
-      const entry = entries.find((it) => it.textContent.split("\n").some((line) => words(line) === words(term)));
-      if (entry) return entry.scrollIntoView();
+      const names = [...preview.node.querySelectorAll("p > strong:has(+ br)")];
+      const name = names.find((it) => words(it.textContent) === words(term));
+      if (name) return name.parentElement.scrollIntoView();
       await new Promise((resolve) => setTimeout(resolve, 100));
     }
   }
