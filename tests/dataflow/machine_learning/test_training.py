@@ -8,6 +8,7 @@ from functools import reduce
 from importlib import import_module
 from importlib.util import find_spec
 from math import nan
+from operator import add
 from random import Random
 from statistics import fmean, pstdev
 from typing import Any
@@ -239,6 +240,18 @@ def test_merged_summaries_equal_the_summary_of_the_whole() -> None:
         assert (got.mean - 1e9, got.deviation) == pytest.approx(
             (fmean(values) - 1e9, pstdev(values)), rel=1e-6
         )
+
+
+@pytest.mark.parametrize("size", [1e-9, 1.0, -1e6, 1e18])
+def test_rounding_noise_is_not_scaled_into_a_feature(size: float) -> None:
+    rng = Random(1)
+    terms = [size * rng.random() for _ in range(300)]
+    totals = [reduce(add, rng.sample(terms, len(terms))) for _ in range(20)]
+    assert len(set(totals)) > 1
+    signal = [size * (1 + 1e-11 * at) for at in range(20)]
+    raw = TrainingSet(list(zip(totals, signal, strict=True)), [0.0] * 20)
+    noise, kept = zip(*FeatureScaling.of(raw).scaled(raw).x, strict=True)
+    assert (pstdev(noise), pstdev(kept)) == pytest.approx((0, 1), abs=1e-3)
 
 
 def test_unscaled_weights_give_the_same_scores_on_raw_features() -> None:

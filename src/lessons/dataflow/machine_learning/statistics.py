@@ -16,6 +16,8 @@ from lessons.dataflow.machine_learning.models import (
 from lessons.node.validation import require
 from lessons.replication.sketches import HyperLogLog
 
+ROUNDING_NOISE = 1e-13  # Relative to a value. One operation can be wrong by 1e-16.
+
 
 @dataclass(frozen=True)
 class FeatureSummary:
@@ -79,17 +81,23 @@ class FeatureSummary:
         return sqrt(self.squares / max(1, self.count))
 
     @property
+    def is_constant(self) -> bool:
+        """Whether the values differ only by rounding, as 0.3 and 0.1 + 0.2 do."""
+        return self.deviation <= ROUNDING_NOISE * abs(self.mean)
+
+    @property
     def distinct(self) -> int:
         """The number of distinct values, with a standard error of about 2%."""
         return round(self.seen.count())
 
 
 class FeatureScaling:
-    """Standardises features to mean 0 and, unless constant, standard deviation 1."""
+    """Standardises features to mean 0 and standard deviation 1. Constants become 0."""
 
     def __init__(self, summaries: Sequence[FeatureSummary]) -> None:
         self.means = [each.mean for each in summaries]
-        self.units = [each.deviation or 1.0 for each in summaries]
+        self.constant = [each.is_constant for each in summaries]
+        self.units = [1.0 if each.is_constant else each.deviation for each in summaries]
 
     @classmethod
     def of(cls, data: TrainingSet) -> FeatureScaling:
@@ -104,11 +112,14 @@ class FeatureScaling:
             data.width,
             str(len(self.means)),
         )
-        rows = (zip(row, self.means, self.units, strict=True) for row in data.x)
-        return TrainingSet(
-            [[(value - mean) / unit for value, mean, unit in row] for row in rows],
-            data.y,
-        )
+        rows = [
+            [
+                0.0 if self.constant[at] else (value - self.means[at]) / self.units[at]
+                for at, value in enumerate(row)
+            ]
+            for row in data.x
+        ]
+        return TrainingSet(rows, data.y)
 
     def unscaled(self, weights: Vector) -> Vector:
         """Convert weights to apply to raw features, avoiding training-serving skew."""
