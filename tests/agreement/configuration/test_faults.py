@@ -101,6 +101,23 @@ def test_flag_is_on_for_anonymous_users_only_at_100_percent(rollout, expected):
     assert is_on({"enabled": True, "strategies": [strategy]}, {}) is expected
 
 
+@pytest.mark.parametrize("stickiness", ["random", "default", "", None])
+@pytest.mark.parametrize("context", [{}, {"userId": "alice"}, {"random": "1"}])
+@pytest.mark.parametrize("rollout", [0, 100])
+def test_a_rollout_that_names_no_field_reaches_all_or_none(
+    stickiness, context, rollout
+):
+    parameters = {"rollout": rollout, "stickiness": stickiness}
+    strategy = {"name": "flexibleRollout", "parameters": parameters}
+    assert is_on({"enabled": True, "strategies": [strategy]}, context) is bool(rollout)
+
+
+@pytest.mark.parametrize("rest", [{}, {"strategies": []}, {"strategies": None}])
+@pytest.mark.parametrize("enabled", [True, False])
+def test_a_flag_without_strategies_is_on_if_it_is_enabled(rest, enabled):
+    assert is_on({"enabled": enabled, **rest}, {"userId": "alice"}) is enabled
+
+
 def test_two_versions_can_be_compared():
     async def work(config):
         await config.create("shop")

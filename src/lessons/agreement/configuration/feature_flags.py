@@ -32,6 +32,8 @@ TEXTS: dict[str, Callable[[str, str], bool]] = {
 def is_on(flag: Json, context: Json) -> bool:
     """Return whether a flag is enabled and one of its strategies selects the user.
 
+    An enabled flag without strategies is on for everybody.
+
     Args:
         flag: The flag's definition.
         context: The request's ``userId``, ``sessionId``, ``properties`` and so on.
@@ -42,7 +44,7 @@ def is_on(flag: Json, context: Json) -> bool:
             for constraint in strategy.get("constraints") or ()
         )
         and selects(strategy, context)
-        for strategy in flag.get("strategies", ())
+        for strategy in flag.get("strategies") or [{"name": "default"}]
     )
 
 
@@ -67,12 +69,12 @@ def in_rollout(parameters: Json, context: Json) -> bool:
         percentage = float(parameters.get("rollout", 0))
     except (TypeError, ValueError, OverflowError):
         return False
-    stickiness = parameters.get("stickiness", "default")
-    who = value_of(stickiness, context)
+    stickiness = parameters.get("stickiness") or "default"
+    who = None if stickiness == "random" else value_of(stickiness, context)
     if who is None:
         # An anonymous user has no bucket, but 100% covers every bucket. A flag that
         # names its stickiness field still requires that field, as in Unleash.
-        return stickiness == "default" and percentage >= 100
+        return stickiness in ("default", "random") and percentage >= 100
     return in_percentage(str(parameters.get("groupId", "")), who, percentage)
 
 
