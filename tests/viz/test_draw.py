@@ -3,8 +3,8 @@
 from __future__ import annotations
 
 import json
-from collections.abc import Callable
-from itertools import combinations
+from collections.abc import Callable, Sequence
+from itertools import combinations, pairwise, product
 from typing import Any
 from xml.etree import ElementTree
 
@@ -222,6 +222,22 @@ def test_a_logarithmic_axis_spaces_equal_ratios_evenly_and_refuses_zero() -> Non
     assert [axis.fraction(tick) for tick in axis.ticks(2)] == [0, 0.5, 1]
     with pytest.raises(ValueError, match="logarithmic"):
         primitives(Plot([Series("", [(1, 0)])], log_y=True))
+
+
+@pytest.mark.parametrize(("log_x", "log_y"), list(product([False, True], repeat=2)))
+@pytest.mark.parametrize(
+    "xs", [[0.01], [1, 10, 100], [0.1, 0.2, 5], [1, 1e3, 1e6], range(1, 30)], ids=str
+)
+def test_bars_stand_apart_within_their_axis(
+    xs: Sequence[float], log_x: bool, log_y: bool
+) -> None:
+    counts = [(x, (1 + at) % 3) for at, x in enumerate(xs)]  # With some empty bins.
+    plot = Plot([Series("", counts, kind="bars")], log_x=log_x, log_y=log_y)
+    drawn = primitives(plot)
+    bars = [Rect(*shape[3:7]) for shape in drawn.values() if "level" in shape[2]]
+    assert [bar.height > 0 for bar in bars] == [count > 0 for _, count in counts]
+    assert drawn["/plot:axis"][3] <= bars[0].x + 1 and bars[-1].right <= plot.width
+    assert all(left.right <= right.x + 1 for left, right in pairwise(bars))
 
 
 def test_an_arrow_is_described_by_the_titles_of_its_boxes() -> None:
