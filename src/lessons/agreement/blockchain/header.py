@@ -100,6 +100,10 @@ def mine(header: BlockHeader, tries: int = NONCES) -> BlockHeader | None:
     """Search ``tries`` nonces, and return the first header that meets its target.
 
     The search starts at the header's own nonce, and returns None if it fails.
+
+    Raises:
+        ValueError: If ``tries`` is not a whole number from 0 to 2**32.
+        ChainRuleBroken: If the header's ``bits`` do not encode a target.
     """
     check_range("tries", tries, 0, NONCES)
     front = header.encode()[:-4]

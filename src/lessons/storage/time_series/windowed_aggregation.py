@@ -97,8 +97,8 @@ def windows(
     Args:
         store: The store to read.
         selector: Selects the series.
-        start: The first timestamp.
-        end: The timestamp after the last.
+        start: The first timestamp, in milliseconds.
+        end: The timestamp after the last, in milliseconds.
         step: The length of a window, in seconds.
         statistic: count, sum, avg, min, max, last, p50, p90, p95 or p99.
         by: The labels to group by. By default, each series is its own group.

@@ -113,6 +113,9 @@ def pagerank(
         parts: The number of partitions.
         rounds: The number of iterations.
         name: A prefix for the task ids.
+
+    Raises:
+        ValueError: If ``parts`` or ``rounds`` is not from 1 to ``MAX_PARTITIONS``.
     """
     check_parts("rounds", rounds)
     links = edges.shuffle(f"{name}edges", "links.map", parts).apply(

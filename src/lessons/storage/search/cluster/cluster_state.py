@@ -42,7 +42,7 @@ class IndexEntry:
             self.schema.fields or self.schema.unknown == "add",
             "fields",
             (),
-            "at minimum one",
+            "at least one",
         )
         check_text("the schema as JSON", compact(asdict(self.schema)), MAX_SCHEMA)
 
@@ -97,7 +97,7 @@ class ClusterState:
             servers,
             "the number of servers that are up and have room",
             0,
-            "at minimum 1",
+            "at least 1",
         )
         entry = IndexEntry(name, self.map.version, schema)
         homes = initial_shard_map(

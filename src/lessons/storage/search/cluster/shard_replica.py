@@ -81,7 +81,7 @@ class SearchReplica:
             size <= MAX_ANSWER,
             "the size of a shard's answer",
             size,
-            f"at max_size {MAX_ANSWER:,}; ask for fewer hits",
+            f"at most {MAX_ANSWER:,}; ask for fewer hits",
         )
         return answer
 

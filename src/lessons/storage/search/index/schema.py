@@ -16,7 +16,7 @@ from lessons.storage.search.validation import check_choice, check_flags, check_n
 
 KINDS = {
     "text": "a string",
-    "keyword": f"a string of at max_size {MAX_TERM} characters",
+    "keyword": f"a string of at most {MAX_TERM} characters",
     "integer": "an integer of 64 bits",
     "float": "a finite number",
     "boolean": "True or False",

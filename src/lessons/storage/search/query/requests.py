@@ -115,7 +115,7 @@ class SearchRequest:
             window <= MAX_WINDOW,
             "offset + size",
             window,
-            f"at max_size {MAX_WINDOW:,}; use after= for deeper pages",
+            f"at most {MAX_WINDOW:,}; use after= for deeper pages",
         )
         check_int("facet_size", self.facet_size, 1, 1000)
         check_flags(

@@ -122,7 +122,7 @@ class ScatterGather:
             listed and searchers,
             "searchers",
             searchers,
-            "a list of at minimum one Searcher",
+            "a list of at least one Searcher",
         )
         require(
             len(set(searchers)) == len(searchers),
