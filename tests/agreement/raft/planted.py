@@ -2,12 +2,8 @@
 
 from __future__ import annotations
 
-from collections.abc import Iterator
-from contextlib import contextmanager
-
 from lessons.agreement.raft import Raft
-from lessons.agreement.raft.messages import AppendEntries, RequestVote
-from lessons.agreement.raft.storage import Storage
+from lessons.agreement.raft.messages import RequestVote
 from lessons.node import Corrupt
 
 
@@ -16,26 +12,6 @@ class VotesForAnybody(Raft):
 
     def is_up_to_date(self, request: RequestVote) -> bool:
         return True
-
-
-class AcknowledgesEarly(Raft):
-    """Acknowledges entries before they are durable."""
-
-    def on_append_entries(self, leader: str, append: AppendEntries) -> None:
-        with late(self.storage):
-            super().on_append_entries(leader, append)
-
-
-@contextmanager
-def late(storage: Storage) -> Iterator[None]:
-    """Defer every sync until the end of the block."""
-    sync = storage.sync
-    storage.sync = lambda: None  # type: ignore[method-assign]
-    try:
-        yield
-    finally:
-        storage.sync = sync  # type: ignore[method-assign]
-        storage.sync()
 
 
 class CutsRot(Raft):

@@ -52,7 +52,7 @@ def test_outbox_is_relayed_despite_long_trace_headers():
     sim.at(12.0).restart("relay")
     sim.run(25.0)
     created = sum(status in (200, 202) for status in statuses)
-    assert sim.node("mail").emails_sent == created
+    assert sim.node("mail").emails_sent == created == 101
 
 
 @pytest.mark.parametrize(
