@@ -1,5 +1,9 @@
 """The SQL that is sent both to our adapter and to PostgreSQL."""
 
+from datetime import date, datetime
+from decimal import Decimal
+from uuid import UUID
+
 from tests.generated import choices
 
 TABLES = r"""
@@ -96,6 +100,56 @@ LITERALS = {
     "varchar(2)": ["ab", "abc", "ab ", "€€"],
     "bytea": ["\\x00fF", "\\x0", "\\x", "\\x00 01"],
     "uuid": ["A0EEBC99-9C0B-4EF8-BB6D-6BB9BD380A11", "{" + "0" * 32 + "}", "0" * 31],
+}
+KINDS = r"""
+    CREATE TABLE p (id INT PRIMARY KEY, i BIGINT, n NUMERIC(8, 2), f FLOAT8, x TEXT,
+        b BOOLEAN, y BYTEA, u UUID, d DATE, t TIMESTAMP, z TIMESTAMPTZ);
+    CREATE INDEX by_number ON p (i);
+    CREATE INDEX by_day ON p (d);
+    INSERT INTO p VALUES (1, 2, 2, 2, '2', TRUE, '\x01',
+            '00000000-0000-0000-0000-00000000000a',
+            '2024-05-01', '2024-05-01', '2024-05-01'),
+        (2, 10, 2.5, 2.5, 'a', FALSE, '\x02', '00000000-0000-0000-0000-00000000000b',
+            '2024-05-02', '2024-05-01 12:00', '2024-05-01 12:00');
+    INSERT INTO p (id) VALUES (3)
+"""
+MOMENTS = ["2024-05-01", "2024-05-01 12:00", "2024-05-01 22:00-04:00"]
+#: The values of the parameters that meet each column of ``p``.
+VALUES = {
+    **dict.fromkeys("inf", (2, 3, 2.0, 2.5, Decimal("2.50"))),
+    **dict.fromkeys("dtz", (date(2024, 5, 1), *map(datetime.fromisoformat, MOMENTS))),
+    "x": ("2", "a"),
+    "b": (True, False),
+    "y": (b"\1", b"\3"),
+    "u": (UUID(int=10), UUID(int=12)),
+}
+#: The ways from a parameter to a column of ``p``, which is written @.
+PARAMETERS = {
+    "statement": choices("""
+        SELECT id FROM p WHERE <truth> | DELETE FROM p WHERE <truth> RETURNING id
+        SELECT id, <value> FROM p | <rows>
+        UPDATE p SET @ = <value> WHERE id = 2 RETURNING @
+        WITH w (v) AS (<rows>) SELECT id FROM p JOIN w ON @ <compare> v
+    """),
+    "truth": choices("""
+        @ <compare> <value> | <value> <compare> @ | <value> <compare> <value>
+        @ IN (<value>, <value>) | @ NOT IN (<rows>) | <value> IN (<rows>)
+        @ BETWEEN <value> AND <value> | @ IS DISTINCT FROM <value>
+        CASE @ WHEN <value> THEN TRUE END
+    """),
+    "value": choices("""
+        ? | ? | ? | coalesce(<value>, @) | coalesce(@, <value>) | coalesce(?, <value>)
+        nullif(<value>, @) | nullif(@, <value>) | (SELECT <value>)
+        CASE WHEN id = 1 THEN <value> ELSE @ END | CASE WHEN id < 3 THEN <value> END
+    """),
+    "rows": choices("""
+        SELECT ? | VALUES (?), (?) | SELECT v FROM (<rows>) q (v)
+        SELECT ? <combine> SELECT @ FROM p WHERE id = 2 | SELECT ? <combine> SELECT ?
+        SELECT @ FROM p WHERE id < 3 <combine> SELECT ?
+        VALUES (?), ((SELECT @ FROM p WHERE id = 2))
+    """),
+    "compare": choices("= | <> | < | >="),
+    "combine": QUERIES["combine"],
 }
 ROWS = {
     "write": choices("""

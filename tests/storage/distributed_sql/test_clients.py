@@ -2,6 +2,8 @@
 
 from __future__ import annotations
 
+from datetime import datetime
+
 import pytest
 
 from lessons.storage.distributed_sql import RetryTransaction, SqlLimits
@@ -44,6 +46,14 @@ def test_results_and_descriptions_have_types() -> None:
     with pytest.raises(SqlError, match="no table"):
         sql.wait(session.describe("SELECT * FROM missing"))
     assert not sql.node("n1").running
+
+
+def test_a_timestamp_keeps_its_type_on_the_way_to_the_server() -> None:
+    sql = Bench()
+    session = sql.session("alice")
+    text, noon = "SELECT coalesce($1, DATE '2024-01-01')", datetime(2024, 5, 1, 12)
+    assert sql.wait(session.run(text, noon)).rows == ((str(noon),),)
+    assert sql.wait(session.describe(text, noon)).types == ("DATETIME",)
 
 
 def test_error_raised_at_a_shard_keeps_its_class() -> None:

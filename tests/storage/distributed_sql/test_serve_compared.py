@@ -6,6 +6,8 @@ import re
 from collections.abc import Callable, Iterator
 from contextlib import ExitStack
 from functools import partial
+from itertools import count
+from random import Random
 from threading import Timer
 from typing import Any, NamedTuple
 
@@ -15,14 +17,29 @@ from hypothesis import strategies as st
 
 from lessons.ports import LOOPBACK
 from lessons.real import postgres
-from tests.generated import assert_same, generated, listed, mistyped, scripts, sentences
+from lessons.storage.distributed_sql.serve.values import column_types, encode_value
+from lessons.storage.sql_engine import Database, SqlError
+from lessons.storage.sql_engine.study.checks.scenarios import new_database
+from tests.generated import (
+    RANDOMS,
+    assert_same,
+    expand,
+    generated,
+    listed,
+    mistyped,
+    scripts,
+    sentences,
+)
 from tests.serving import serving
 from tests.storage.distributed_sql.grammar import (
+    KINDS,
     LITERALS,
+    PARAMETERS,
     QUERIES,
     ROWS,
     TABLES,
     TRANSACTIONS,
+    VALUES,
 )
 
 psycopg = pytest.importorskip("psycopg")
@@ -74,7 +91,7 @@ def connect(tmp_path_factory: pytest.TempPathFactory) -> Iterator[Callable[[], P
             return Pair(*map(stack.enter_context, (ours, real.connect(**options))))
 
         for session in connect():
-            session.execute(TABLES)
+            session.execute(f"{TABLES}; {KINDS}")
         yield connect
 
 
@@ -182,6 +199,87 @@ def test_literals_and_parameters(alice: Pair, kind: str, data: st.DataObject) ->
 def test_malformed_times(alice: Pair, kind: str) -> None:
     for time in ("01:02:03.-20", "01:02:03.1-20", "01:02:030Z", "01:-02", "01:02-03.1"):
         compare_literal(alice, kind, f"2024-02-29 {time}", is_binary=False)
+
+
+def as_text(value: object) -> str:
+    """Spell a value as node-postgres and pg8000 do, which declare no types."""
+    return f"\\x{value.hex()}" if isinstance(value, bytes) else str(value)
+
+
+def comparable(rows: list[Any], column: str) -> list[Any]:
+    """Sort encoded rows. Equal numbers may differ in their trailing zeros."""
+    if column in "inf":
+        rows = [[field and float(field) for field in row] for row in rows]
+    return sorted(rows, key=repr)
+
+
+def over_the_wire(session: Any, text: str, values: list[object]) -> list[Any] | str:
+    """Return a statement's rows or its error, and leave the table as it was."""
+    try:
+        with session.transaction(force_rollback=True):
+            return rows_of(psycopg.RawCursor(session).execute(text, values), False)
+    except psycopg.DatabaseError as error:
+        return str(error)
+
+
+def in_python(text: str, values: list[object]) -> list[Any] | str:
+    """Like ``over_the_wire``, but call the SQL engine directly."""
+    try:
+        result = new_database(Database, KINDS.split(";")).run(text, *values)
+    except SqlError as error:
+        return str(error)
+    types = column_types(result)
+    return [list(map(encode_value, row, types, [0] * 2)) for row in result.rows]
+
+
+def compare_parameters(pair: Pair, text: str, column: str, rng: Random) -> None:
+    numbers = count(1)
+    typed = [rng.choice(VALUES[column]) for _ in range(text.count("?"))]
+    sent = [rng.choice([value, as_text(value)]) for value in typed]
+    text = re.sub(r"\?", lambda _: f"${next(numbers)}", text.replace("@", column))
+    real = over_the_wire(pair.real, text, sent)
+    if isinstance(real, str):
+        return
+    has_time = any(isinstance(value, str) and ":" in value for value in sent)
+    for ours in (over_the_wire(pair.ours, text, sent), in_python(text, sent)):
+        if isinstance(ours, list):
+            assert_same(
+                comparable(ours, column), comparable(real, column), (text, sent)
+            )
+        elif "CAST" in ours:
+            assert has_time and intended("text with a time"), (text, sent)
+        else:
+            is_fraction = column == "i" and text.startswith("UPDATE") and "2.5" in ours
+            assert is_fraction, (text, sent, ours)
+            assert intended("fraction in an integer column")
+
+
+@pytest.mark.parametrize("column", VALUES)
+@generated(15)
+@given(rng=RANDOMS)
+def test_parameters_that_meet_a_column(alice: Pair, column: str, rng: Random) -> None:
+    compare_parameters(alice, expand(PARAMETERS, "<statement>", 3, rng), column, rng)
+
+
+def test_nullif_has_the_type_of_its_first_argument(alice: Pair) -> None:
+    compare_query(alice, "SELECT nullif(d, t), nullif(t, z), nullif(z, d) FROM p")
+
+
+def test_a_statement_is_described_with_its_declared_types(alice: Pair) -> None:
+    oids = [psycopg.adapters.types[name].oid for name in ("timestamp", "float8")]
+    query = b"SELECT coalesce($1, d), coalesce($2, i), coalesce($3, d) FROM p"
+    found = []
+    for session in alice:
+        session.pgconn.prepare(b"", query, oids)
+        description = session.pgconn.describe_prepared(b"")
+        found.append([description.ftype(at) for at in range(description.nfields)])
+    assert_same(*found, query)
+
+
+def test_a_parameter_that_is_also_a_timestamp_keeps_its_time(alice: Pair) -> None:
+    query = "SELECT id FROM p WHERE t = $1 OR d = $1"
+    ours, real = (over_the_wire(each, query, ["2024-05-01 12:00"]) for each in alice)
+    assert ours == real or "CAST" in ours
 
 
 @generated(8)

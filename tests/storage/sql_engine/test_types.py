@@ -215,7 +215,50 @@ def test_a_parameter_that_is_compared_with_a_date_keeps_its_time(db, key, hour):
         "? IN (SELECT day FROM e)",
         "CASE day WHEN ? THEN TRUE END",
         "NULLIF(day, ?) IS NULL",
+        "NULLIF(?, day) IS NULL",
+        "day >= COALESCE(?, day)",
+        "day >= CASE WHEN TRUE THEN ? ELSE day END",
+        "day IN (SELECT ? UNION SELECT min(day) FROM e)",
+        "day IN (VALUES (?), (DATE '2024-04-30'))",
+        "day >= (SELECT ?)",
     ):
         query = f"SELECT day FROM e WHERE {condition} ORDER BY day"
         expected = db.run(query.replace("?", f"TIMESTAMP '{time}'"))
         assert db.run(query, time).rows == expected.rows, condition
+        try:
+            assert db.run(query, str(time)).rows == expected.rows, condition
+        except DataError as error:
+            assert hour and "CAST" in str(error), condition
+
+
+@pytest.mark.parametrize(
+    ("column", "text"), [("id", "2"), ("price", "0.2"), ("day", "20240301")]
+)
+@pytest.mark.parametrize(
+    "rows",
+    [
+        "SELECT ?",
+        "VALUES (COALESCE(?, NULL))",
+        "SELECT ? INTERSECT SELECT {} FROM t",
+        "WITH w AS (SELECT ?) SELECT * FROM w",
+    ],
+)
+def test_text_is_converted_after_it_has_passed_through_a_query(db, column, text, rows):
+    query = f"SELECT id FROM t WHERE {column} IN ({rows.format(column)})"
+    assert db.run(query, text).rows == ((2,),)
+
+
+def test_a_cast_or_an_assignment_may_drop_a_time(db):
+    for noon in (datetime(2024, 5, 1, 12), "2024-05-01 12:00"):
+        query = "UPDATE t SET day = $1 WHERE id = 1 RETURNING day, CAST($1 AS DATE)"
+        assert db.run(query, noon).rows == (("2024-05-01", "2024-05-01"),)
+
+
+def test_a_typed_parameter_still_adapts_to_a_key(db):
+    db.run("CREATE TABLE k (name TEXT PRIMARY KEY)")
+    db.run("INSERT INTO k VALUES ('1'), ('2'), ('n2')")
+    for condition in ("name = ?", "? = name", "name = 'n' || ?"):
+        assert (
+            db.run(f"SELECT * FROM k WHERE {condition}", 2).count == db.rows_read == 1
+        )
+    assert db.run("SELECT * FROM t WHERE id = ?", 2**70).count == 0

@@ -51,6 +51,7 @@ from lessons.storage.sql_engine import (
     encode_key,
     type_of,
 )
+from lessons.storage.sql_engine.ast import Literal
 
 T = TypeVar("T")
 MAX_REQUEST_SIZE = 500_000  # bytes
@@ -196,6 +197,12 @@ class SqlClient:
         return sorted(wait for each in status.health.values() for wait in each.waits)
 
 
+def _as_literal(value: object) -> Literal:
+    if isinstance(value, Literal):
+        return value
+    return Literal(convert(value, type_of(value)), type_of(value))
+
+
 class SqlSession:
     """A connection that runs one statement at a time. See ``SqlClient.connect``.
 
@@ -273,13 +280,15 @@ class SqlSession:
         await self.run(commit)
         return count
 
-    async def describe(self, text: str) -> Description:
+    async def describe(self, text: str, *values: object) -> Description:
         """Return the types of a statement's parameters and columns, without running it.
+
+        Any ``values`` give their types to the first parameters, as in ``run``.
 
         Raises:
             SqlError: The statement is invalid, or the connection was lost.
         """
-        request = replace(self._next_request(text, ()), describe=True)
+        request = replace(self._next_request(text, values), describe=True)
         answer = await self._call(request, may_commit=False)
         return Description(answer.parameters, answer.columns, answer.types)
 
@@ -287,14 +296,20 @@ class SqlSession:
         if self._busy or self.closed:
             raise SqlError("the session is closed, or is running another statement")
         with as_sql_errors():
-            converted = tuple(convert(value, type_of(value)) for value in values)
-            size = len(text.encode()) + len(encode_key(*converted))
+            literals = [_as_literal(value) for value in values]
+            encoded = encode_key(*(each.value for each in literals))
+            size = len(text.encode()) + len(encoded)
         if size > MAX_REQUEST_SIZE:
             raise SqlError(
                 f"the request has {size:,} bytes; the limit is {MAX_REQUEST_SIZE:,}"
             )
         self._number += 1
-        return SqlRequest(self.connection, self._number, text, converted)
+        # A date travels as text, so it needs its type beside it.
+        sent = tuple(
+            each.value if type_of(each.value) == each.data_type else each
+            for each in literals
+        )
+        return SqlRequest(self.connection, self._number, text, sent)
 
     async def _call(self, request: SqlRequest, may_commit: bool) -> SqlAnswer:
         """Send a request, and collect all pages of its result."""

@@ -267,7 +267,7 @@ class SqlRequest(Request[SqlAnswer | SqlFailure]):
         connection: The name of the connection.
         number: Increases with each statement. Repeating it does not run it again.
         text: The statement.
-        values: The values of its parameters.
+        values: The values of its parameters. A ``Literal`` also gives a type.
         describe: Return only the types of its parameters and columns.
         offset: The number of result rows that the client already has.
     """

@@ -21,6 +21,7 @@ from lessons.storage.sql_engine import (
     as_sql_errors,
     bind_parameters,
     count_parameters,
+    declare_parameters,
     decode_key,
     encode_key,
     execute_statement,
@@ -95,7 +96,7 @@ def execute_distributed(
     if not isinstance(statement, Select) or statement.lock:
         rules = WRITE_RULES if isinstance(statement, Update | Delete) else RULES
         return (yield from execute_statement(statement, values, schema, rules, now))
-    prepared = prepare_query(statement, schema)
+    prepared = prepare_query(declare_parameters(statement, values), schema)
     check_parameters(prepared.parameters, values)
     if prepared.point_get:
         return (yield from prepared.point_get.execute(values))

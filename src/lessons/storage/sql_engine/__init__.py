@@ -47,6 +47,7 @@ from lessons.storage.sql_engine.planner import (
     RULES,
     bind_parameters,
     count_parameters,
+    declare_parameters,
     plan_query,
 )
 from lessons.storage.sql_engine.result import Execution, SqlResult
@@ -92,6 +93,7 @@ __all__ = [
     "condition",
     "convert",
     "count_parameters",
+    "declare_parameters",
     "decode_key",
     "describe_statement",
     "encode_key",

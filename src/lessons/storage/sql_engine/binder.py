@@ -20,12 +20,7 @@ from lessons.storage.sql_engine.plan import QueryPlan, free_columns
 from lessons.storage.sql_engine.schema import Schema
 from lessons.storage.sql_engine.scope import Scope
 from lessons.storage.sql_engine.tree import T, Tree, substitute, walk
-from lessons.storage.sql_engine.typecheck import (
-    check_call,
-    coerce,
-    unify,
-    unify_compared,
-)
+from lessons.storage.sql_engine.typecheck import check_call, coerce, unify
 
 MAX_SOURCES = 256  # tables, subqueries and groupings in a statement, after WITH
 #: The output columns of a SELECT, with the expression that computes each.
@@ -126,7 +121,7 @@ class Binder:
         if subquery.operand is None:
             return plans.Subplan("scalar", plan, None, column.data_type)
         operand = self.expression(subquery.operand, scope, allow_aggregates)
-        operand, value = unify_compared((operand, column))
+        _, (operand, value) = unify((operand, column))
         if value != column:
             plan = self.project(plan, "cast", [column.name], [value])
         return plans.Subplan("in", plan, operand, "BOOLEAN")

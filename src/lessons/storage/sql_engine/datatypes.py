@@ -61,7 +61,6 @@ _PYTHON_TYPES: dict[type, DataType] = {
     str: "TEXT",
     bytes: "BLOB",
     date: "DATE",
-    datetime: "DATETIME",
     UUID: "UUID",
 }
 _BOOLEANS = dict.fromkeys(("true", "t", "yes", "y", "on", "1"), True)
@@ -143,6 +142,8 @@ def float_text(value: float) -> str:
 
 def type_of(value: object) -> DataType:
     """Return the SQL type of a Python value, or UNKNOWN."""
+    if isinstance(value, datetime):
+        return "TIMESTAMPTZ" if value.tzinfo else "DATETIME"
     return _PYTHON_TYPES.get(type(value), "UNKNOWN")
 
 
@@ -162,6 +163,17 @@ def convert(value: object, data_type: DataType) -> Value:
         name = "SQL" if data_type == "UNKNOWN" else data_type
         raise DataError(f"{value!r:.60} is not a valid {name} value")
     return converted
+
+
+def to_date(value: object) -> Value:
+    """Convert a value to a DATE, or raise ``DataError`` if that would lose a time."""
+    day = convert(value, "DATE")
+    if convert(value, "DATETIME") != convert(day, "DATETIME"):
+        raise DataError(
+            f"{value!r:.60} has a time, but is used as a date: "
+            "write CAST(? AS TIMESTAMP) to keep the time, or CAST(? AS DATE) to drop it"
+        )
+    return day
 
 
 def _convert(value: object, data_type: DataType) -> Value:
@@ -185,6 +197,8 @@ def _convert(value: object, data_type: DataType) -> Value:
             return bytes.fromhex(text.removeprefix("\\x"))
         case "UUID", str() | UUID() if _UUID.fullmatch(str(value)):
             return str(UUID(str(value)))
+        case "DATE", datetime(tzinfo=zone) if zone:
+            return value.astimezone(UTC).date().isoformat()
         case "DATE", str() | date() if _DATE.fullmatch(str(value)):
             return _to_datetime(str(value)).date().isoformat()
         case "DATETIME", str(text) if _DATE.fullmatch(text):

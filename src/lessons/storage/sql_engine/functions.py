@@ -17,6 +17,7 @@ from lessons.storage.sql_engine.datatypes import (
     DataType,
     Value,
     round_decimal,
+    to_date,
 )
 from lessons.storage.sql_engine.errors import DataError
 
@@ -201,6 +202,7 @@ STRICT: dict[str, Callable[..., Any]] = {
     "trim": lambda text, characters=" ": text.strip(characters),
     "ltrim": lambda text, characters=" ": text.lstrip(characters),
     "rtrim": lambda text, characters=" ": text.rstrip(characters),
+    "to_date": to_date,  # Only the type checker calls it.
 }
 #: Their NUMERIC versions. Python's operators would round to 28 digits.
 STRICT_NUMERIC: dict[str, Callable[..., Value]] = {
@@ -212,7 +214,7 @@ STRICT_NUMERIC: dict[str, Callable[..., Value]] = {
     "abs": EXACT.abs,
 }
 #: Functions that reject some arguments, which limits where a plan may evaluate them.
-FALLIBLE = frozenset({"cast", "substr"})
+FALLIBLE = frozenset({"cast", "substr", "to_date"})
 COMPARISONS = frozenset({"=", "<>", "<", "<=", ">", ">="})
 
 

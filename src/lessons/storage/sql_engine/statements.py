@@ -17,6 +17,7 @@ from lessons.storage.sql_engine.planner import (
     Rule,
     bind_parameters,
     count_parameters,
+    declare_parameters,
     plan_query,
 )
 from lessons.storage.sql_engine.result import Execution, SqlResult
@@ -51,6 +52,7 @@ def execute_statement(
     """
     check_parameters(count_parameters(statement), values)
     with as_sql_errors():
+        statement = declare_parameters(statement, values)
         match statement:
             case ast.Select():
                 plan = plan_query(statement, schema, rules)
@@ -128,7 +130,11 @@ def describe_statement(statement: ast.Statement, schema: Schema) -> Description:
                 columns = plan.returning.columns
     parameters: list[DataType] = ["UNKNOWN"] * count_parameters(statement)
     for node in walk(plan):
-        if isinstance(node, ast.Parameter) and node.data_type != "UNKNOWN":
+        # A client that sent a date would lose a time that another use needs.
+        if isinstance(node, ast.Parameter) and (
+            parameters[node.index] == "UNKNOWN"
+            or node.data_type not in ("UNKNOWN", "DATE")
+        ):
             parameters[node.index] = node.data_type
     header = SqlResult.of(columns, ())
     return Description(tuple(parameters), header.columns, header.types)

@@ -172,7 +172,7 @@ class WriteBinder(Binder):
         """Expand DEFAULT, and give a bare parameter the type of its column."""
         column = self.table.column(name)
         if isinstance(value, ast.Parameter):
-            return replace(value, data_type=column.type.data_type)
+            return replace(value, data_type=column.type.data_type, is_cast=True)
         return column.default if value is ast.DEFAULT else value
 
     def _check_targets(self, names: Sequence[str]) -> None:

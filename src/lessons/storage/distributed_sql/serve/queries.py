@@ -9,7 +9,7 @@ from __future__ import annotations
 
 import asyncio
 import re
-from collections.abc import Sequence
+from collections.abc import Mapping, Sequence
 from dataclasses import dataclass
 from typing import TypeVar
 
@@ -32,6 +32,7 @@ from lessons.storage.distributed_sql.serve.values import (
     decode_parameter,
     encode_value,
     row_description,
+    with_types,
 )
 from lessons.storage.distributed_sql.serve.wire import (
     FLUSH_SIZE,
@@ -91,12 +92,16 @@ KEEP_ALIVE_INTERVAL = 15.0  # Seconds.
 
 @dataclass(frozen=True)
 class Prepared:
-    """A prepared statement, with the type and the OID of each parameter."""
+    """A prepared statement, with the type and the OID of each parameter.
+
+    ``declared`` has the types that the client chose, by the parameter's index.
+    """
 
     text: str
     description: Description
     types: Sequence[DataType]
     oids: Sequence[int]
+    declared: Mapping[int, DataType]
 
 
 @dataclass
@@ -218,24 +223,25 @@ class QueryHandler:
         """Prepare a statement. We infer the parameter types that the client omits."""
         name = message.string()
         text, *others = split_statements(message.string()) or [""]
-        declared = dict(enumerate(message.int32() for _ in range(message.uint16())))
+        given = [message.int32() for _ in range(message.uint16())]
         if others:
             raise PostgresError("42601", "only one statement can be prepared at a time")
+        declared = {at: TYPE_OF[oid] for at, oid in enumerate(given) if oid in TYPE_OF}
         description = NO_DESCRIPTION
         if text and not DEALLOCATE.fullmatch(text):
-            description = await self.session.describe(text)
+            nulls = with_types([None] * len(given), declared)
+            description = await self.session.describe(text, nulls)
         types = list(description.parameters)
         if len(types) > MAX_PARAMETERS:
             raise PostgresError(LIMIT_EXCEEDED, "the statement has too many parameters")
         oids: list[int] = [OID_OF[data_type] for data_type in types]
-        for index in range(len(types)):
-            oid = declared.get(index, 0)
-            if oid in TYPE_OF:
-                types[index] = TYPE_OF[oid]
+        for index, oid in enumerate(given[: len(types)]):
+            if index in declared:
+                types[index] = declared[index]
                 oids[index] = oid
             elif oid not in (0, Oid.UNKNOWN):
                 raise PostgresError(NOT_SUPPORTED, f"type {oid} is not supported")
-        prepared = Prepared(text, description, types, oids)
+        prepared = Prepared(text, description, types, oids, declared)
         store(self.statements, name, prepared, MAX_STATEMENTS)
         self.channel.write(PARSE_COMPLETE)
 
@@ -250,7 +256,8 @@ class QueryHandler:
             reason = f"expected {len(prepared.types)} parameters, but got {len(data)}"
             raise PostgresError(PROTOCOL_VIOLATION, reason)
         formats = expand_formats(parameter_codes, len(data))
-        values = list(map(decode_parameter, data, prepared.types, formats))
+        decoded = map(decode_parameter, data, prepared.types, formats)
+        values = with_types(decoded, prepared.declared)
         formats = expand_formats(result_codes, len(prepared.description.columns))
         portal = Portal(prepared.text, prepared.description, values, formats)
         portal.types = prepared.description.types

@@ -146,10 +146,10 @@ class PostgresSession:
                 "the transaction has failed: statements are ignored until ROLLBACK",
             )
 
-    async def describe(self, text: str) -> Description:
+    async def describe(self, text: str, values: Sequence[object]) -> Description:
         """Return the types of a statement's parameters and columns."""
         self.check_usable(text)
-        return await self._call(self.session.describe(text))
+        return await self._call(self.session.describe(text, *values))
 
     async def execute(
         self, text: str, values: Sequence[object] = (), alone: bool = True

@@ -3,7 +3,7 @@
 from __future__ import annotations
 
 import struct
-from collections.abc import Sequence
+from collections.abc import Iterable, Mapping, Sequence
 from datetime import date, datetime, timedelta
 from decimal import Decimal
 from enum import IntEnum
@@ -20,6 +20,7 @@ from lessons.storage.distributed_sql.serve.wire import (
     string,
 )
 from lessons.storage.sql_engine import SqlResult, convert, type_of
+from lessons.storage.sql_engine.ast import Literal
 from lessons.storage.sql_engine.datatypes import (
     EXACT,
     INT4_RANGE,
@@ -104,6 +105,14 @@ def decode_parameter(
     except (ValueError, ArithmeticError, struct.error):
         raise PostgresError(INVALID_VALUE, f"invalid {data_type} parameter") from None
     return text if data_type == "UNKNOWN" else convert(text, data_type)
+
+
+def with_types(values: Iterable[object], types: Mapping[int, DataType]) -> list[object]:
+    """Attach to parameter values the types that the client declared, by index."""
+    return [
+        Literal(convert(value, types[at]), types[at]) if at in types else value
+        for at, value in enumerate(values)
+    ]
 
 
 def _decode_binary(data: bytes, data_type: DataType) -> object:

@@ -49,6 +49,7 @@ from lessons.storage.sql_engine import (
     SqlError,
     SqlResult,
     as_sql_errors,
+    declare_parameters,
     describe_statement,
     parse,
 )
@@ -133,7 +134,7 @@ class SqlConnection:
             self.tx.reset_deadline()
         try:
             if request.describe:
-                description = await self.describe(request.text)
+                description = await self.describe(request.text, request.values)
                 header = SqlResult(description.columns, types=description.types)
                 answer = self._to_answer(header)
                 return replace(answer, parameters=description.parameters)
@@ -256,7 +257,7 @@ class SqlConnection:
         default = isolation_level(self.settings.get(DEFAULT_LEVEL))
         return postgres_name(self.tx.level if self.tx else default)
 
-    async def describe(self, text: str) -> Description:
+    async def describe(self, text: str, values: Sequence[object]) -> Description:
         """Return the types of a statement's parameters and columns."""
         command = commands.parse_command(text)
         if isinstance(command, commands.Show):
@@ -270,7 +271,7 @@ class SqlConnection:
             catalog = catalog_database(schema, self.server.now)
             with partial_catalog():
                 return describe_statement(query, catalog.schema)
-        statement = parse(text)
+        statement = declare_parameters(parse(text), values)
         description = describe_statement(statement, schema)
         if not self.uses_int4:
             return description
