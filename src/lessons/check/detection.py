@@ -12,7 +12,7 @@ from random import Random
 from typing import Any
 
 from lessons.chapters import chapters, full_name
-from lessons.check.consistency.formatting import counted
+from lessons.node.plain_data import counted
 
 
 @dataclass(frozen=True)

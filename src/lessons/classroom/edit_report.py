@@ -39,9 +39,9 @@ from lessons.classroom.printed import Printed, printed_html, printed_text
 from lessons.classroom.report import Displayable
 from lessons.classroom.show import framed, highlight
 from lessons.classroom.stopped import MAX_EVENTS, play_until_error
+from lessons.node.plain_data import counted
 from lessons.trace import Trace
 from lessons.viz import Player, Style
-from lessons.viz.alt_text import counted
 from lessons.viz.draw import Scene
 from lessons.viz.html_helpers import escape, folded
 from lessons.viz.markdown_html import code

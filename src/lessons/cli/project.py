@@ -17,6 +17,7 @@ from lessons.cli import main
 from lessons.cli.console import Exit, UsageError, echo, usage_errors, with_exit_code
 from lessons.net.cluster_dir import check_platform
 from lessons.node import LessonsError
+from lessons.node.plain_data import counted
 from lessons.projects.folder import FAILURE_PAGE, RUN_PAGE, SOLUTION, Folder
 from lessons.projects.grading import (
     PASSED,
@@ -40,7 +41,6 @@ from lessons.projects.runner import (
 )
 from lessons.projects.running.prompt import Prompt
 from lessons.projects.script import Loss
-from lessons.viz.alt_text import counted
 
 project = Typer(help="Build a system yourself, in checked stages.")
 

@@ -220,3 +220,8 @@ def _render_message(value: Any) -> str:
         if item != default
     )
     return f"{kind.__name__}({', '.join(shown)})"
+
+
+def counted(number: int, singular: str, plural: str = "") -> str:
+    """Write a number with its noun, as in "1 key" or "10,000 keys"."""
+    return f"{number:,} {singular if number == 1 else plural or singular + 's'}"

@@ -12,10 +12,11 @@ from typing import Any
 
 from lessons.node import Future, Node, Task
 from lessons.node.node import RepeatingTimer
+from lessons.node.plain_data import counted
 from lessons.node.runtime import TimerHandle
 from lessons.notebook.picture import Picture, fitted, sentence
 from lessons.notebook.table import CRDT, entry_for
-from lessons.notebook.values import brief, counted, public_fields, some
+from lessons.notebook.values import brief, public_fields, some
 from lessons.sim import Simulation
 from lessons.sim.machine import Machine
 from lessons.sim.process import Process

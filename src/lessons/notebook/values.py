@@ -130,8 +130,3 @@ def summary(value: object, depth: int = 1) -> str:
     found = public_fields(value)
     parts = (f"{name}={brief(item, depth)}" for name, item in found.items())
     return f"{type(value).__name__}({some(parts, len(found))})"
-
-
-def counted(number: int, singular: str, plural: str = "") -> str:
-    """Write a number with its noun, as in "1 key" or "10,000 keys"."""
-    return f"{number:,} {singular if number == 1 else plural or singular + 's'}"

@@ -6,6 +6,7 @@ from collections import Counter
 from collections.abc import Sequence
 from typing import TYPE_CHECKING
 
+from lessons.node.plain_data import counted
 from lessons.trace.events import Delivered, Dropped, Faulted, Sent
 
 if TYPE_CHECKING:
@@ -26,11 +27,6 @@ def verdict_of(trace: Trace) -> str:
     if unchecked:
         return "; ".join([*unchecked, f"{names} held"] if names else unchecked)
     return f"every invariant held ({names})" if names else "no invariants were checked"
-
-
-def counted(number: int, noun: str) -> str:
-    """Format a count with its noun, such as "1 event" or "2 events"."""
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"
 
 
 def alt_text(trace: Trace) -> str:

@@ -5,7 +5,8 @@ from __future__ import annotations
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
-from lessons.viz.alt_text import alt_text, counted, verdict_of
+from lessons.node.plain_data import counted
+from lessons.viz.alt_text import alt_text, verdict_of
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.player_data import Mark
 from lessons.viz.portable import portable

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Iterator, Sequence
 from dataclasses import dataclass
 
+from lessons.node.plain_data import counted
 from lessons.viz import svg
-from lessons.viz.alt_text import counted, listed
+from lessons.viz.alt_text import listed
 from lessons.viz.html_helpers import escape, image
 from lessons.viz.label_layout import text_width
 from lessons.viz.portable import portable

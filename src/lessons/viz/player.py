@@ -6,9 +6,10 @@ from collections.abc import Mapping, Sequence
 from pathlib import Path
 from typing import Any, Literal
 
+from lessons.node.plain_data import counted
 from lessons.trace import Trace
 from lessons.viz import widget
-from lessons.viz.alt_text import alt_text, counted, cut_in_the_middle, verdict_of
+from lessons.viz.alt_text import alt_text, cut_in_the_middle, verdict_of
 from lessons.viz.bundle import script
 from lessons.viz.draw import Scene
 from lessons.viz.draw.render import to_svg

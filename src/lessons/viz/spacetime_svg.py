@@ -6,10 +6,10 @@ import textwrap
 from collections.abc import Sequence
 from typing import TYPE_CHECKING, Any
 
+from lessons.node.plain_data import counted
 from lessons.trace.encode import SCALE
 from lessons.trace.events import Faulted
 from lessons.viz import svg
-from lessons.viz.alt_text import counted
 from lessons.viz.grid import Grid
 from lessons.viz.label_layout import Box, Room, text_width
 from lessons.viz.lanes import Lanes

@@ -64,8 +64,3 @@ def listed(words: Sequence[str], total: int) -> str:
     return ", ".join(words) + (
         f" and {total - len(words):,} more" if total > len(words) else ""
     )
-
-
-def counted(number: int, noun: str) -> str:
-    """Format a count with its noun, as in "1 operation" or "2 operations"."""
-    return f"{number:,} {noun}" if number == 1 else f"{number:,} {noun}s"

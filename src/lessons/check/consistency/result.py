@@ -9,8 +9,9 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.check.consistency.calls import Call
 from lessons.check.consistency.failing_window import Window, smallest_window
-from lessons.check.consistency.formatting import counted, label, listed, named
+from lessons.check.consistency.formatting import label, listed, named
 from lessons.check.consistency.models import Model
+from lessons.node.plain_data import counted
 from lessons.trace import Operation
 
 if TYPE_CHECKING:

@@ -7,7 +7,6 @@ from contextlib import suppress
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from lessons.check.consistency.formatting import counted
 from lessons.check.shrinking.messages import delivered, is_choice
 from lessons.check.shrinking.repro_command import command_for
 from lessons.check.shrinking.shrinker import Accept, OutOfRuns, Shrinker, parameter
@@ -15,6 +14,7 @@ from lessons.check.sweeps.case import Case, FinalCheck, Seed, Sweep, as_sweep
 from lessons.check.sweeps.progress import bar
 from lessons.check.sweeps.result import Failure
 from lessons.check.sweeps.verdict import CaseResult, FindingKind, judge
+from lessons.node.plain_data import counted
 from lessons.sim import Action, Simulation
 from lessons.trace import Trace
 

@@ -6,9 +6,9 @@ from collections.abc import Mapping, Sequence
 from dataclasses import dataclass, field
 from typing import TYPE_CHECKING, Any
 
-from lessons.check.consistency.formatting import counted
 from lessons.check.sweeps.case import Case, Seed, Sweep
 from lessons.check.sweeps.verdict import Finding, Unchecked, judge
+from lessons.node.plain_data import counted
 from lessons.trace import Trace
 from lessons.trace.records import Record
 

@@ -9,8 +9,7 @@ from math import isfinite
 from typing import Any
 
 from lessons.classroom.explanation.values import Record, shared_length
-from lessons.node.plain_data import sort_key
-from lessons.viz.alt_text import counted
+from lessons.node.plain_data import counted, sort_key
 
 MAX_VALUE = 110  # Characters.
 MAX_DIGITS = 12  # Of a hash or of binary data.

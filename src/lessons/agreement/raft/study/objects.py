@@ -9,9 +9,10 @@ from typing import Any
 
 from lessons.agreement.raft.log import Entry, EntryType, Log
 from lessons.agreement.raft.study.disc import SMALL, server_disc
+from lessons.node.plain_data import counted
 from lessons.notebook.nodes import STATUS_TONES, Member, Nodes, mention
 from lessons.notebook.picture import Picture, fitted
-from lessons.notebook.values import brief, counted
+from lessons.notebook.values import brief
 from lessons.viz.draw import Content, Responsive, Sketch
 from lessons.viz.draw.geometry import Rect
 from lessons.viz.draw.metrics import text_width

@@ -6,8 +6,9 @@ from collections.abc import Callable, Iterable
 from typing import TYPE_CHECKING
 
 from lessons.foundations.merkle_trees.buckets import all_versions
+from lessons.node.plain_data import counted
 from lessons.notebook.picture import Picture, fitted
-from lessons.notebook.values import brief, counted
+from lessons.notebook.values import brief
 from lessons.viz.draw import Chip, Content, Responsive, Sketch, Text
 from lessons.viz.draw.geometry import Point
 

@@ -8,6 +8,7 @@ from lessons.dataflow.compute.resources import fits
 from lessons.dataflow.compute.study.view import on_message
 from lessons.dataflow.compute.tasks import TaskAttempt
 from lessons.minimal import scheduler as minimal
+from lessons.node.plain_data import counted
 from lessons.operations.scheduler import JobScheduler, dominant_share
 from lessons.operations.scheduler.client import SchedulerAnswer, SchedulerRequest
 from lessons.operations.scheduler.drf import added
@@ -16,7 +17,6 @@ from lessons.operations.scheduler.study.checks.observation import Board, board_o
 from lessons.sim import observer
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
-from lessons.viz.alt_text import counted
 from lessons.viz.draw import (
     At,
     Box,

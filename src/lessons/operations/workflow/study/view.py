@@ -5,13 +5,13 @@ from __future__ import annotations
 from typing import Any
 
 from lessons.minimal import workflow as minimal
+from lessons.node.plain_data import counted
 from lessons.operations.workflow.history import AWAITED_COMMANDS, CANCELLATIONS, RESULTS
 from lessons.operations.workflow.study.checks.workload import NewOrderProgram
 from lessons.operations.workflow.study.minimal_scenarios import ORDER_ID, Charge
 from lessons.sim import observer
 from lessons.trace import Changed, Fired
 from lessons.viz import Style
-from lessons.viz.alt_text import counted
 from lessons.viz.draw import (
     Box,
     Chip,

@@ -6,8 +6,9 @@ from collections.abc import Sequence
 from math import ceil
 from typing import TYPE_CHECKING
 
+from lessons.node.plain_data import counted
 from lessons.notebook.picture import Picture
-from lessons.notebook.values import counted, some
+from lessons.notebook.values import some
 from lessons.viz.draw import Responsive, Sketch
 from lessons.viz.draw.geometry import Rect
 

@@ -5,8 +5,9 @@ from __future__ import annotations
 from collections.abc import Sequence, Set
 from typing import TYPE_CHECKING
 
+from lessons.node.plain_data import counted
 from lessons.notebook.picture import Picture, fitted
-from lessons.notebook.values import brief, counted, some
+from lessons.notebook.values import brief, some
 from lessons.viz.draw import Chip, Column, Content, Group, Responsive, Row, Text
 from lessons.viz.draw.metrics import text_width
 

@@ -18,7 +18,7 @@ from lessons.lab import (
     ask,
 )
 from lessons.minimal.paxos import Accepted, Acceptor, Prepare, Proposer, Reject
-from lessons.viz.alt_text import counted
+from lessons.node.plain_data import counted
 
 LINK_CAPACITY = 4  # A link that has more messages loses its oldest.
 STEP = 0.02  # Seconds; long enough for a Reject to arrive.
