@@ -7,9 +7,9 @@ from dataclasses import dataclass
 from functools import cached_property
 from typing import Literal
 
-from lessons.check.consistency.formatting import counted
 from lessons.check.explore.invariants import Finding
 from lessons.check.explore.transitions import Move, describe
+from lessons.node.plain_data import counted
 from lessons.trace import Trace, TraceEvent
 
 Outcome = Literal["exhausted", "bounded", "violated"]
