@@ -7,6 +7,7 @@ from collections.abc import Iterator
 from dataclasses import replace
 from importlib import import_module
 from pathlib import Path
+from random import Random
 from typing import Any
 
 import pytest
@@ -36,7 +37,12 @@ from tests.projects.mistakes.mistake import (
     changed_second,
     load,
 )
-from tests.projects.mistakes.raft_designs import DESIGNS, QUEUES_REQUESTS
+from tests.projects.mistakes.raft_designs import (
+    DESIGNS,
+    QUEUES_REQUESTS,
+    one_in_flight,
+    pre_vote,
+)
 from tests.source import ROOT
 
 STAGES = [
@@ -158,6 +164,29 @@ def test_a_different_correct_design_passes(
         failed = failed or stall(name, stage, solution)
         failed = failed or first_failure(stage, solution, seeds)
         assert failed is None, failed.reason
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("seed", range(60 if LONG else 6))
+def test_rafts_scripts_accept_any_legal_constants(seed: int, tmp_path: Path) -> None:
+    rng = Random(seed)
+
+    def between(low: float, high: float) -> float:
+        return rng.choice([low, high, rng.uniform(low, high)])
+
+    shortest = between(0.15, 0.45)
+    timing = {
+        "(0.2, 0.4)": f"({shortest}, {between(shortest + 0.15, 0.6)})",
+        "= 0.075": f"= {between(0.05, 0.1)}",
+    }
+    for design in (
+        one_in_flight(lease=between(0.15, shortest), timeout=between(0.1, 1.0)),
+        pre_vote(tick=between(0.01, 0.1)),
+    ):
+        solution = load("raft", changed_reference("raft", timing | design), tmp_path)
+        for stage in find("raft").stages:
+            failed = broken_rule(find("raft"), stage.rules, solution)
+            assert failed is None, failed.reason
 
 
 @pytest.mark.extended

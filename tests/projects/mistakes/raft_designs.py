@@ -1,4 +1,4 @@
-"""Correct designs, each aimed at an assumption of Raft's referee."""
+"""Correct designs, each aimed at an assumption of Raft's referee or scripts."""
 
 
 def overriding(methods: str) -> dict[str, str]:
@@ -152,6 +152,93 @@ PROBES = """
             return super()._replicate_to(peer)
         self.send(peer, AppendEntries(self.term, 0, 0, (), 0))
 """
+ONE_IN_FLIGHT = """
+    def _become_leader(self):
+        self.heard = dict.fromkeys(self.peers, self.monotonic)
+        self.calls = {{}}
+        super()._become_leader()
+
+    def _replicate(self):
+        active = sum(self.monotonic < time + {lease} for time in self.heard.values())
+        if self._is_majority(active + 1):
+            return super()._replicate()
+        self.role, self.leader = "follower", None
+        self._reset_election_timer()
+
+    def _offer(self, peer, request):
+        if peer in self.calls and not self.calls[peer].done:
+            self.send(peer, AppendEntries(self.term, 0, 0, (), 0))
+        else:
+            self.calls[peer] = self.spawn(self._call(peer, request))
+
+    async def _call(self, peer, request):
+        with suppress(TimedOut):
+            response = await self.call(peer, request, {timeout})
+            self.on_append_entries_response(peer, response)
+
+    def on_append_entries_response(self, sender, response):
+        if self.role == "leader":
+            self.heard[sender] = self.monotonic
+        super().on_append_entries_response(sender, response)
+"""
+POLL = """
+@message
+class Poll:
+    term: int
+    log: tuple[int, int]
+    granted: bool | None = None  # None in the question.
+
+
+"""
+PRE_VOTE = """
+    def start(self):
+        super().start()
+        self.backers, self.polls = set(), []
+        self.every({tick}, self._read_polls)
+
+    def _end(self):
+        return self._term_at(self._last_index()), self._last_index()
+
+    def _start_election(self):
+        self.role, self.leader, self.backers = "follower", None, {{self.name}}
+        self._reset_election_timer()
+        self.broadcast(Poll(self.term, self._end()))
+
+    def on_poll(self, sender, poll):
+        self.polls.append((sender, poll))
+
+    def _read_polls(self):
+        while self.polls:
+            sender, poll = self.polls.pop(0)
+            self._observe_term(poll.term)
+            is_open = self.leader is None and poll.term == self.term
+            if poll.granted is None:
+                granted = is_open and poll.log >= self._end()
+                self.send(sender, Poll(self.term, poll.log, granted))
+            elif poll.granted and is_open and self.backers:
+                self.backers.add(sender)
+                if self._is_majority(len(self.backers)):
+                    self.backers = set()
+                    super()._start_election()
+"""
+
+
+def one_in_flight(lease: float, timeout: float) -> dict[str, str]:
+    """Return a leader that awaits each answer, and resigns without a majority."""
+    return {
+        "from typing": "from contextlib import suppress\nfrom typing",
+        "Node, Timer": "Node, TimedOut, Timer",
+        "self.send(peer, request)": "self._offer(peer, request)",
+        **overriding(ONE_IN_FLIGHT.format(lease=lease, timeout=timeout)),
+    }
+
+
+def pre_vote(tick: float) -> dict[str, str]:
+    """Return a pre-vote whose one class of message is read on a tick."""
+    methods = PRE_VOTE.format(tick=tick)
+    return {"class Raft(Node):": f"{POLL}class Raft(Node):", **overriding(methods)}
+
+
 MATCHED = "matched = previous + len(request.entries)"
 
 DESIGNS = {
@@ -193,4 +280,6 @@ DESIGNS = {
     },
     "sends a silent follower only heartbeats at index 0": overriding(PROBES),
     "sends all its messages on a tick": QUEUES_REQUESTS | answering("_queue"),
+    "keeps one request in flight, and checks its quorum": one_in_flight(0.25, 0.3),
+    "reads its pre-votes on a tick": pre_vote(0.05),
 }

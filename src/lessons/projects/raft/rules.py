@@ -28,6 +28,8 @@ def KeepTime(script: RaftScript) -> None:
     require(terms <= 10, f"n1 started {terms} elections within a second. {advice}")
     script.elect()
     start = answered = len(script.packets)
+    for request in script.requests():
+        script.acknowledge(request)
     end = script.sim.now + 1.0
     while script.sim.now < end:
         script.wait(0.01)

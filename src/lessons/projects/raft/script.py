@@ -6,6 +6,7 @@ from weakref import WeakKeyDictionary
 
 from lessons.projects.observe import noted
 from lessons.projects.raft import messages
+from lessons.projects.raft.logs import span
 from lessons.projects.raft.messages import (
     AppendEntries,
     AppendEntriesResponse,
@@ -14,7 +15,7 @@ from lessons.projects.raft.messages import (
     RequestVoteResponse,
     Submit,
 )
-from lessons.projects.script import NoProgress, Packet, Peer, Script, User
+from lessons.projects.script import REPLY_TIME, NoProgress, Packet, Peer, Script, User
 
 LONGEST_TIMEOUT = 0.65  # Seconds: longer than any election timeout that is allowed.
 # Finding one takes a run of its own, so each is remembered.
@@ -85,10 +86,13 @@ class RaftScript(Script):
         return [requests[name] for name in sorted(requests)]
 
     def _timer_advice(self) -> str:
-        if any(
-            p.sender == "n1" and isinstance(p.message, RequestVote)
-            for p in self.packets
-        ):
+        sent = [packet for packet in self.packets if packet.sender == "n1"]
+        if sent and is_custom(sent[-1]):
+            return (
+                f"Its {type(sent[-1].message).__name__} got no answer that let it "
+                "stand. Would your server, without a leader, grant it within 100 ms?"
+            )
+        if any(isinstance(packet.message, RequestVote) for packet in sent):
             return "Is its election timer still running?"
         return "Is its election timer running, and set in seconds, not milliseconds?"
 
@@ -113,8 +117,12 @@ class RaftScript(Script):
             aside.send("n1", request.to, RequestVote(self.current_term(), 0, 0))
             aside.wait(LONGEST_TIMEOUT)
             aside.send("n1", request.to, request.message)
-            reply = aside.watch(object, request.to, "n1", within=0.02)
-            known[key] = reply.message if reply and is_custom(reply) else None
+            aside.wait(REPLY_TIME)
+            sent = list(filter(is_custom, aside.recent(object, request.to)))
+            # That server may meanwhile ask all its peers the same question.
+            questions = [each.message for each in sent if each.to != "n1"]
+            replies = [each.message for each in sent if each.message not in questions]
+            known[key] = replies[0] if replies else None
         if known[key] is not None:
             self.answer(request, known[key])
 
@@ -140,15 +148,31 @@ class RaftScript(Script):
         for command in commands:
             self.send("alice", "n1", Submit(command))
 
+    def requests(self) -> list[Packet[AppendEntries]]:
+        """Return every AppendEntries that n1 has sent in its current term."""
+        term = self.current_term()
+        sent = [p for p in self.packets if isinstance(p.message, AppendEntries)]
+        return [p for p in sent if p.sender == "n1" and p.message.term == term]
+
     def offer(self, follower: str, command: str) -> Packet[AppendEntries]:
-        """Acknowledge n1's requests to a follower until one has the command."""
+        """Acknowledge n1's requests to a follower until one has the command.
+
+        n1 may be waiting for an answer to any of them, and may resign unless it hears
+        from a majority. So n4 answers too, if it can without storing an entry.
+        """
+        answered = 0
         for _ in range(20):
-            latest = self.expect(AppendEntries, "n1", follower)
-            for packet in self.packets[::-1]:
-                entries = getattr(packet.message, "entries", ())
-                if packet.to == follower and command in [e.command for e in entries]:
-                    return packet
-            self.acknowledge(latest)
+            requests = self.requests()
+            for request in reversed(requests):
+                commands = [entry.command for entry in request.message.entries]
+                if request.to == follower and command in commands:
+                    return request
+            for request in requests[answered:]:
+                is_empty = span(request.message) == (0, 0)
+                if request.to == follower or (request.to == "n4" and is_empty):
+                    self.acknowledge(request)
+            answered = len(requests)
+            self.expect(AppendEntries, "n1", follower)
         raise NoProgress(f"n1 did not send the command {command!r} to {follower}")
 
     def acknowledge(self, request: Packet[AppendEntries]) -> None:
