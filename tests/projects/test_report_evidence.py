@@ -86,3 +86,15 @@ def test_only_the_changes_of_the_last_recovery_are_shown(engine: EngineScript) -
     engine.reopen()
     expected = "When it last opens, the engine appends 2 bytes to marker."
     assert evidence("lsm", engine) == expected
+
+
+def test_a_recovery_that_only_syncs_is_not_shown(engine: EngineScript) -> None:
+    class Engine:
+        def __init__(self, files: Files, memtable_bytes: int) -> None:
+            files.sync()
+
+        def get(self, key: str) -> None: ...
+
+    vars(engine.solution)["Engine"] = Engine
+    engine.reopen()
+    assert evidence("lsm", engine) == ""
