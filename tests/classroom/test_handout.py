@@ -12,6 +12,7 @@ import runpy
 import shutil
 import sys
 import tomllib
+from contextlib import nullcontext
 from importlib.util import find_spec
 from pathlib import Path
 from textwrap import dedent
@@ -24,7 +25,7 @@ import pytest
 from lessons.classroom import BadExercise
 from lessons.classroom.attempt import is_untouched
 from lessons.classroom.exercise import files, read, source_for_readers
-from lessons.classroom.handout import grade, handout, starter_code
+from lessons.classroom.handout import NoPoints, grade, handout, starter_code
 from lessons.cli import main
 from tests import teaching_guide
 from tests.processes import COMMAND_TIMEOUT
@@ -267,6 +268,23 @@ def assert_feedback_keeps_the_secrets(course: Path) -> None:
     assert "negative numbers are handled" in pages["wrong"]
     for secret in (SEED, "largest(", str(course), str(ROOT)):
         assert [student for student in pages if secret in pages[student]] == [], secret
+
+
+@pytest.mark.parametrize("execution", ["validate", "autograde", ""])
+def test_only_validation_runs_the_public_checks(
+    execution: str, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    monkeypatch.setenv("NBGRADER_EXECUTION", execution)
+    cells = [cell["source"] for cell in handout("quorums", "s.json")["cells"]]
+    test = next(each for each in cells if "grade('quorums/levels'" in each)
+    _, _, visible = test.partition("### END HIDDEN TESTS")
+    levels = read(next(p for p in files() if p.match("quorums/levels.py")))
+    student = {"enough": levels.solution, "validate": "the student's own"}
+    exec(visible, student)
+    assert student["validate"] == "the student's own"
+    for attempt in (levels.stub, lambda *_: True):
+        with pytest.raises(NoPoints) if execution == "validate" else nullcontext():
+            exec(visible, {"enough": attempt})
 
 
 def disturbed(notebook: str, change: str) -> str:

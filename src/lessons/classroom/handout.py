@@ -4,15 +4,18 @@ from __future__ import annotations
 
 import inspect
 import json
+import os
 import re
 import sys
 from collections.abc import Iterator, Mapping
+from contextlib import contextmanager
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
 from unittest.mock import patch
 
 from lessons.classroom.attempt import assess, is_untouched
+from lessons.classroom.checking import check
 from lessons.classroom.excerpt import names_read, with_helpers, with_imports
 from lessons.classroom.exercise import (
     BadExercise,
@@ -32,8 +35,8 @@ INTRODUCTION = """\
 
 Write each answer in the cell below its task, and keep the name of the function or
 class. Where a cell ends in `check`, running it tests your answer on random inputs, and
-`check(name, attempt, hint=1)` adds the first hint. Your teacher's checks are hidden, so
-nbgrader's *Validate* button does not run them. An exercise earns its points if all of
+`check(name, attempt, hint=1)` adds the first hint. nbgrader's *Validate* button runs
+only those checks. Your teacher's are hidden, and an exercise earns its points if all of
 them pass. Before you submit, restart the kernel and run all cells."""
 TEST = """\
 # Your teacher's checks will run here. Do not delete this cell.
@@ -42,6 +45,11 @@ from lessons.classroom.handout import grade
 
 grade({exercise!r}, {attempt}, settings={settings!r})
 ### END HIDDEN TESTS"""
+# Importing the function itself could replace a student's own `validate`.
+PUBLIC_TEST = """
+import lessons.classroom.handout
+
+lessons.classroom.handout.validate({exercise!r}, {attempt})"""
 
 
 class NoPoints(AssertionError):
@@ -120,6 +128,31 @@ def grade(name: str, attempt: Any, settings: str) -> None:
         raise NoPoints(problem.replace(private, "private") if private else problem)
 
 
+def validate(name: str, attempt: Any) -> None:
+    """Run an exercise's public checks, but only under nbgrader's *Validate*.
+
+    Args:
+        name: The exercise, as ``CHAPTER/NAME``.
+        attempt: The student's function or class.
+
+    Raises:
+        NoPoints: The attempt is unchanged starter code, or fails a check.
+    """
+    if os.environ.get("NBGRADER_EXECUTION") == "validate":
+        with _silence():
+            report = check(name, attempt)
+        if not report:
+            raise NoPoints(report.text())
+
+
+@contextmanager
+def _silence() -> Iterator[None]:
+    # nbgrader would also give no points to a correct answer that writes to stderr.
+    # Silence the streams themselves, since a log handler keeps the one it was given.
+    with patch.object(sys.stdout, "write", len), patch.object(sys.stderr, "write", len):
+        yield
+
+
 def _enclosing_folders() -> Iterator[Path]:
     """Search first from where the kernel started, as an answer may call ``chdir``."""
     ipython = sys.modules.get("IPython")
@@ -131,9 +164,7 @@ def _enclosing_folders() -> Iterator[Path]:
 
 def _assess_quietly(exercise: Exercise, attempt: Any, seed: int) -> CheckReport:
     untouched = is_untouched(exercise.stub, attempt)
-    # nbgrader would also give no points to a correct answer that writes to stderr.
-    # Silence the streams themselves, since a log handler keeps the one it was given.
-    with patch.object(sys.stdout, "write", len), patch.object(sys.stderr, "write", len):
+    with _silence():
         found = [] if untouched else assess(exercise, attempt, seed)
     # Feedback must reveal neither the hidden inputs nor the code of a private check.
     found = [
@@ -176,11 +207,12 @@ def _cells(
     )
     attempt = exercise.stub.__name__
     answer = starter_code(exercise, path)
+    name = f"{path.parent.name}/{path.stem}"
+    test = TEST.format(exercise=name, attempt=attempt, settings=settings)
     if not is_private:  # Students do not have the file of a private exercise.
         answer += "\n\n\nfrom lessons.classroom import check\n\n"
         answer += f'check("{exercise.name}", {attempt})'
-    name = f"{path.parent.name}/{path.stem}"
-    test = TEST.format(exercise=name, attempt=attempt, settings=settings)
+        test += PUBLIC_TEST.format(exercise=name, attempt=attempt)
     return [
         _text(f"{path.stem}-task", task),
         # Not marked as a solution, because nbgrader would erase the starter code.
