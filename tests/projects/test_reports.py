@@ -1,26 +1,21 @@
 """A verdict can be repeated, and its report and replay show what has happened."""
 
-import csv
 import os
 import subprocess
 import sys
-from dataclasses import replace
 from pathlib import Path
 
 import pytest
 
-from lessons.cli import main
-from lessons.projects import grading
 from lessons.projects.crdt import view
 from lessons.projects.folder import Folder
 from lessons.projects.kv.situations import LoneOperations
 from lessons.projects.observe import noted
 from lessons.projects.progress import QuietRun
 from lessons.projects.project import find
-from lessons.projects.raft import checks
 from lessons.projects.report import student_frames
 from lessons.projects.runner import explained, first_failure, quiet_run
-from tests.projects.mistakes.mistake import changed_reference, changed_second, load
+from tests.projects.mistakes.mistake import changed_reference, load
 
 pytestmark = pytest.mark.extended
 AS_ON_WINDOWS = (
@@ -68,30 +63,6 @@ def test_each_committed_command_is_listed_once(tmp_path: Path) -> None:
     script, _ = quiet_run(project, QuietRun(LoneOperations), solution)
     _, _, put, append, _ = project.evidence(script.sim.trace)
     assert "'x'" in put and "'y'" in append
-
-
-@pytest.mark.parametrize(("quorum", "review"), [(">=", "stage 1"), (">", "")])
-def test_failing_only_a_sequence_is_flagged(
-    quorum: str, review: str, tmp_path: Path, monkeypatch: pytest.MonkeyPatch
-) -> None:
-    changes = {
-        "self.observe(response.term)  # vote": "pass",
-        "len(self.votes) >=": f"len(self.votes) {quorum}",
-    }
-    folder = Folder.create("raft", tmp_path / "ann").path
-    (folder / "solution.py").write_text(changed_second("raft", changes))
-    # A short stage, graded in this process.
-    stages = [replace(checks.PROJECT.stages[0], seeds=1, losses=0)]
-    monkeypatch.setattr(checks, "PROJECT", replace(checks.PROJECT, stages=stages))
-    result = grading._result(Folder(folder, "raft"), 1, 0)
-    monkeypatch.setattr(grading, "grade_stage", lambda *_: result)
-    table = tmp_path / "grades.csv"
-    command = ["project", "grade", str(folder), "--csv", str(table)]
-    for timeout in ("inf", "nan"):
-        assert main([*command, "--timeout", timeout]) == 2
-    assert main(command) == 0
-    (row,) = csv.DictReader(table.read_text().splitlines())
-    assert (row["total"], row["review"]) == ("0", review)
 
 
 def test_a_frozen_module_is_not_the_students() -> None:

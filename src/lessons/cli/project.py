@@ -1,6 +1,7 @@
 """The commands that start a project, check its stages and run it."""
 
 import csv
+import os
 import signal
 from collections import Counter
 from collections.abc import Iterable
@@ -19,14 +20,7 @@ from lessons.net.cluster_dir import check_platform
 from lessons.node import LessonsError
 from lessons.node.plain_data import counted
 from lessons.projects.folder import FAILURE_PAGE, RUN_PAGE, SOLUTION, Folder
-from lessons.projects.grading import (
-    PASSED,
-    TO_REVIEW,
-    Limits,
-    Result,
-    feedback_pages,
-    grade_all,
-)
+from lessons.projects.grading import PASSED, Limits, Result, feedback_pages, grade_all
 from lessons.projects.progress import QuietRun
 from lessons.projects.project import NAMES, Project, ProjectError, find
 from lessons.projects.report import page, passing_page, report
@@ -43,6 +37,9 @@ from lessons.projects.running.prompt import Prompt
 from lessons.projects.script import Loss
 
 project = Typer(help="Build a system yourself, in checked stages.")
+
+NBGRADER_FOLDER = "submitted"  # It has a folder STUDENT/ASSIGNMENT for each submission.
+FORMULA_STARTS = ("=", "+", "-", "@")
 
 Seeds = Annotated[
     int | None,
@@ -311,8 +308,7 @@ def run(
 @with_exit_code
 def grade(
     submissions: Annotated[
-        list[Path],
-        Argument(exists=True, file_okay=False, help="The students' folders."),
+        list[Path], Argument(readable=False, help="The students' folders.")
     ],
     table: Annotated[
         Path, Option("--csv", dir_okay=False, help="The new file for the points.")
@@ -327,7 +323,7 @@ def grade(
     seed: Annotated[int, Option(min=0, help="The first secret seed.")] = 0,
     timeout: Annotated[
         float,
-        Option(callback=_number, min=1, max=86_400, help="Seconds for each stage."),
+        Option(callback=_number, min=1, max=86_400, help="Processor seconds a stage."),
     ] = 300,
     memory: Annotated[int, Option(min=256, help="Megabytes, on Linux.")] = 2048,
     jobs: Annotated[int | None, Option(min=1, help="By default, all cores.")] = None,
@@ -336,19 +332,36 @@ def grade(
 
     This runs the code in the folders with your permissions.
     """
+    students = _students(submissions)
     name = name or _usual_project(submissions)
     with usage_errors(ProjectError):
         worth = _stage_points(points, _due_stages(stages, len(find(name).stages)))
-    students = {path.resolve().name: Folder(path, name) for path in submissions}
-    if len(students) < len(submissions):
-        raise UsageError("Two folders have the same name. Name each after its student.")
     if table.exists():
         raise UsageError(f"{table} already exists. Delete it to grade again.")
     limits = Limits(timeout, memory)
-    graded = grade_all(list(students.values()), list(worth), seed, limits, jobs)
+    folders = [Folder(path, name) for path in submissions]
+    graded = grade_all(folders, list(worth), seed, limits, jobs)
     with usage_errors(OSError):
-        _write_grades(find(name), list(students), graded, worth, table)
+        _write_grades(find(name), students, graded, worth, table)
     return Exit.OK
+
+
+def _students(submissions: list[Path]) -> list[str]:
+    """Name the owner of each folder, without following links."""
+    for path in submissions:
+        with usage_errors(OSError), suppress(PermissionError):
+            path.lstat()
+    paths = [Path(os.path.abspath(path)) for path in submissions]
+    owners = [path.parent for path in paths]
+    is_collected = {owner.parent.name for owner in owners} == {NBGRADER_FOLDER}
+    if is_collected and len(set(owners)) == len(owners):
+        paths = owners
+    while len(set(paths)) > 1 and len({path.name for path in paths}) == 1:
+        paths = [path.parent for path in paths]
+    names = [path.name.encode(errors="backslashreplace").decode() for path in paths]
+    if len(set(names)) < len(names):
+        raise UsageError("Two folders have the same name. Name each after its student.")
+    return names
 
 
 def _write_grades(
@@ -364,25 +377,28 @@ def _write_grades(
     with table.open("w", encoding="utf-8", newline="") as file:
         pages.mkdir(exist_ok=True)
         rows = csv.writer(file)
-        header = ["student", "total", *(f"stage {number}" for number in worth)]
-        rows.writerow([*header, "review"] if project.reviews_sequences else header)
+        rows.writerow(["student", "total", *(f"stage {n}" for n in worth), "review"])
         for done, (student, results) in enumerate(zip(students, graded, strict=True)):
             echo(f"[{done + 1}/{len(students)}] {student}")
             earned = _points(results, worth)
             feedback = feedback_pages(project, student, results, earned)
             for filename, html in feedback.items():
-                (pages / filename).write_text(html, encoding="utf-8")
-            review = ", ".join(
-                f"stage {n}" for n in results if results[n].outcome == TO_REVIEW
+                (pages / filename).write_text(html, "utf-8", "backslashreplace")
+            review = "; ".join(
+                f"stage {n}: {each.review}"
+                for n, each in results.items()
+                if each.review
             )
             if review:
                 flagged.append(f"  {student}: {review}")
-            row = [student, sum(earned.values()), *earned.values()]
-            rows.writerow([*row, review] if project.reviews_sequences else row)
+            # After an apostrophe, a spreadsheet reads the cell as text.
+            is_formula = student.lstrip().startswith(FORMULA_STARTS)
+            cell = f"'{student}" if is_formula else student
+            rows.writerow([cell, sum(earned.values()), *earned.values(), review])
             file.flush()
     echo(f"Wrote {table}, and the feedback in {pages}.")
     if flagged:
-        echo("These failed only a sequence. Read them before you withhold the points:")
+        echo("Correct work could also fail like this. Read these before you give a 0:")
         echo("\n".join(flagged))
 
 

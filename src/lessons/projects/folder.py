@@ -4,6 +4,8 @@ from __future__ import annotations
 
 import json
 import sys
+from collections.abc import Iterator
+from contextlib import suppress
 from dataclasses import dataclass, field
 from enum import Enum
 from importlib import import_module, invalidate_caches
@@ -24,6 +26,10 @@ SOLUTION = "solution.py"
 FAILURE_PAGE = "failure.html"
 RUN_PAGE = "run.html"
 DATA = "run-data"
+GENERATED = (DATA, FAILURE_PAGE, RUN_PAGE, "__pycache__")
+COMPILED = (".pyc", ".pyd", ".so")
+MAX_FILE_BYTES = 10**7
+MAX_DEPTH = 20  # Of the folders within a submission.
 
 
 def source(name: str, file: str) -> str:
@@ -31,6 +37,39 @@ def source(name: str, file: str) -> str:
     package = f"lessons.projects.{name}"
     text = (files(package) / file).read_text(encoding="utf-8")
     return text.replace(f"from {package}.messages import", "from messages import")
+
+
+def copy_sources(path: Path, copy: Path, place: Path = Path()) -> Iterator[str]:
+    """Copy the text files of a folder, which are all that a reader of it can judge.
+
+    Hidden, generated and binary files are skipped. This yields a sentence for anything
+    else that is left out: a link, or something that cannot be read. Only the part at
+    the relative path ``place`` is copied.
+    """
+    original = path / place
+    name = place.as_posix() if place.parts else "The submitted folder"
+    try:
+        if original.is_symlink():
+            yield f"{name} was left out, because it is a link."
+        elif place.name.startswith(".") or place.name in GENERATED:
+            return
+        elif original.is_dir() and len(place.parts) <= MAX_DEPTH:
+            (copy / place).mkdir(exist_ok=True)
+            for each in sorted(original.iterdir()):
+                yield from copy_sources(path, copy, place / each.name)
+        elif place.parts and original.is_file():
+            with original.open("rb") as file:
+                data = file.read(MAX_FILE_BYTES + 1)
+            if place.suffix in COMPILED or b"\0" in data:
+                return
+            if len(data) > MAX_FILE_BYTES:
+                yield f"{name} was left out, because it is too large."
+            else:
+                (copy / place).write_bytes(data)
+        else:
+            yield f"{name} was left out, because it is not an ordinary file or folder."
+    except OSError as error:
+        yield f"{name} was left out, because it cannot be copied: {error.strerror}."
 
 
 def _modules_in(folder: Path) -> list[ModuleType]:
@@ -113,16 +152,18 @@ class Folder:
     @classmethod
     def open(cls, path: Path) -> Folder:
         """Read a folder that ``create`` made, or raise ProjectError."""
-        try:
-            progress = json.loads((path / PROGRESS).read_text(encoding="utf-8"))
-        except (OSError, ValueError):
-            progress = None
+        file = path / PROGRESS
+        progress = None
+        with suppress(OSError, ValueError, RecursionError):
+            # Reading a pipe, a device or a huge file might never end.
+            if file.is_file() and file.stat().st_size <= MAX_FILE_BYTES:
+                progress = json.loads(file.read_text(encoding="utf-8"))
         match progress:
             case {"project": str(name), "passed": int(passed)} if passed >= 0:
                 return cls(path, name, min(passed, len(find(name).stages)))
         raise ProjectError(
-            f"{path.resolve()} has no valid {PROGRESS}. Change to a project's folder, "
-            "or create one with `lessons project start`."
+            f"{path.absolute()} has no valid {PROGRESS}. Change to a project's "
+            "folder, or create one with `lessons project start`."
         )
 
     @property

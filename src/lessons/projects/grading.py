@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+import errno
 import json
 import multiprocessing
 import os
@@ -12,38 +13,65 @@ from collections.abc import Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
+from math import ceil
 from multiprocessing.connection import Connection
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from time import monotonic, process_time
 from typing import NamedTuple
 from urllib.parse import quote
 
 import lessons
-from lessons.projects.folder import Folder
-from lessons.projects.model import Trial
-from lessons.projects.project import Project, ProjectError
+from lessons.projects.folder import SOLUTION, Folder, copy_sources
+from lessons.projects.progress import QuietRun
+from lessons.projects.project import Project, ProjectError, Scenario
 from lessons.projects.report import PAGE_STYLE, page, report
-from lessons.projects.runner import explained, stage_failure
+from lessons.projects.runner import (
+    LIMITS,
+    Failure,
+    explained,
+    first_failure,
+    reached_limit,
+    stage_failure,
+    stalled_situation,
+)
 from lessons.viz.html_helpers import escape
 
 PASSED = "passed"
-TO_REVIEW = "failed only a sequence"
+ONLY_PLAYED = "failed only scripts or sequences"
+LEFT_OUT = "a link or an unreadable file was left out"
 MAX_FEEDBACK = 10_000  # Characters for one stage.
+REAL_TIME_FACTOR = 10
+EXIT_SECONDS = 5  # For a process that has closed its pipe.
+PROCESS_STATUS = Path("/proc/self/status")
 
 
 class Limits(NamedTuple):
-    """The real time and, on Linux, the address space that one stage may use."""
+    """The processor time and, on Linux, the address space that one stage may use."""
 
     seconds: float = 300
     megabytes: int = 2048
 
+    @property
+    def real_seconds(self) -> float:
+        """The limit on real time, which is the only one that Windows has."""
+        return self.seconds * (1 if sys.platform == "win32" else REAL_TIME_FACTOR)
+
 
 class Result(NamedTuple):
-    """``PASSED`` or a few words on why a stage failed, its report and its replay."""
+    """The result of one stage.
+
+    Attributes:
+        outcome: ``PASSED``, or a few words on why the stage failed.
+        feedback: The report for the student.
+        replay: A page that plays the failure, or "".
+        review: Why correct work could also have failed in this way, or "".
+    """
 
     outcome: str
     feedback: str = ""
     replay: str = ""
+    review: str = ""
 
 
 def grade_all(
@@ -77,89 +105,157 @@ def grade_stage(folder: Folder, number: int, seed: int, limits: Limits) -> Resul
     """Test one stage. The result mentions neither the seed nor the teacher's paths.
 
     Args:
-        folder: The submission. Its recorded progress is neither read nor changed.
+        folder: The submission. A copy of its source files is run, and its recorded
+            progress is ignored.
         number: The stage, counted from 1.
         seed: The first secret seed. The seeds that students use are tried before it.
         limits: When to stop the submission.
     """
+    with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
+        copy = Folder(Path(scratch).resolve(), folder.name)
+        left_out = "\n".join(copy_sources(folder.path, copy.path))
+        result = _in_own_process(copy, number, seed, limits)
+    if not left_out:
+        return result
+    feedback = f"{left_out[:MAX_FEEDBACK]}\n\n{result.feedback}".strip()
+    review = ", ".join(filter(None, [LEFT_OUT, result.review]))
+    return result._replace(
+        feedback=feedback, review="" if result.outcome == PASSED else review
+    )
+
+
+def _in_own_process(folder: Folder, number: int, seed: int, limits: Limits) -> Result:
+    """Return the last result that the process sends, and why it ended if too early."""
     context = multiprocessing.get_context("spawn")
     receiver, sender = context.Pipe(duplex=False)
-    with receiver, TemporaryDirectory() as scratch:
-        arguments = (folder, number, seed, limits, scratch, sender)
-        process = context.Process(target=_report, args=arguments)
-        process.start()
-        sender.close()
-        try:
-            if receiver.poll(limits.seconds):
-                return Result(*json.loads(receiver.recv_bytes()))
-            return Result("timed out", f"It was stopped after {limits.seconds:g} s.")
-        except (EOFError, OSError):
-            return Result("exited", "The process ended before the checks did.")
-        finally:
-            if sys.platform != "win32" and process.pid:
-                with suppress(OSError):  # Also stop any processes that it has started.
-                    os.killpg(process.pid, signal.SIGKILL)
-            process.kill()
-            process.join()
+    arguments = (folder, number, seed, limits, sender)
+    process = context.Process(target=_report, args=arguments)
+    process.start()
+    sender.close()
+    deadline = monotonic() + limits.real_seconds
+    result = None
+    try:
+        while receiver.poll(max(0, deadline - monotonic())):
+            message = receiver.recv_bytes()
+            if result and not message:
+                return result
+            result = Result(*json.loads(message))
+        outcome, reason = "timed out", f"real-time limit of {limits.real_seconds:g} s"
+    except (EOFError, OSError):
+        process.join(EXIT_SECONDS)
+        outcome, reason = _ending(process.exitcode, limits)
+    finally:
+        if sys.platform != "win32" and process.pid:
+            with suppress(OSError):  # Also stop any processes that it has started.
+                os.killpg(process.pid, signal.SIGKILL)
+        process.kill()
+        process.join()
+        receiver.close()
+    result = result or Result(outcome)
+    feedback = f"{result.feedback}\n\nThe checks did not finish: {reason}.".strip()
+    return result._replace(feedback=feedback, review=reason)
+
+
+def _ending(exit_code: int | None, limits: Limits) -> tuple[str, str]:
+    """Return the outcome of a process that has ended early, and the reason."""
+    if sys.platform != "win32" and exit_code == -signal.SIGXCPU:
+        return "timed out", f"processor time limit of {limits.seconds:g} s"
+    if exit_code == errno.ENOMEM:
+        return "exited", LIMITS[MemoryError]
+    if exit_code and exit_code < 0:
+        return "exited", f"killed by signal {-exit_code}, perhaps for lack of memory"
+    return "exited", "its process exited"
 
 
 def _report(
-    folder: Folder,
-    number: int,
-    seed: int,
-    limits: Limits,
-    scratch: str,
-    sender: Connection,
+    folder: Folder, number: int, seed: int, limits: Limits, sender: Connection
 ) -> None:
-    folder.path = folder.path.resolve()
-    _isolate(limits, scratch)
-    outcome, feedback, replay = _result(folder, number, seed)
-    for private in (folder.path, Path(lessons.__file__).parents[1], sys.base_prefix):
-        feedback = feedback.replace(f"{private}{os.sep}", "")
-        replay = replay.replace(escape(f"{private}{os.sep}"), "")
-    sender.send_bytes(json.dumps([outcome, feedback[:MAX_FEEDBACK], replay]).encode())
+    """Send each of a stage's results, and then an empty message."""
+    _isolate(limits, folder.path)
+    roots = (folder.path, Path(lessons.__file__).parents[1], sys.base_prefix)
+    try:
+        for outcome, feedback, replay, review in _results(folder, number, seed):
+            for private in roots:
+                feedback = feedback.replace(f"{private}{os.sep}", "")
+                replay = replay.replace(escape(f"{private}{os.sep}"), "")
+            if outcome != PASSED and _was_short_of_memory(limits):
+                review = LIMITS[MemoryError]
+            fields = [outcome, feedback[:MAX_FEEDBACK], replay, review]
+            sender.send_bytes(json.dumps(fields).encode())
+    except MemoryError:
+        os._exit(errno.ENOMEM)
+    sender.send_bytes(b"")
 
 
-def _isolate(limits: Limits, scratch: str) -> None:
-    """Keep this process's output, files, children and memory from affecting others."""
+def _isolate(limits: Limits, copy: Path) -> None:
+    """Keep this process's output, files, children and limits from affecting others."""
     for stream in (1, 2):
         os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
-    os.chdir(scratch)
+    os.chdir(copy)
     if sys.platform != "win32":
-        os.setsid()
-    if sys.platform == "linux":
         import resource
 
-        size = limits.megabytes * 2**20
-        resource.setrlimit(resource.RLIMIT_AS, (size, size))
+        os.setsid()
+        # The soft limit on time sends SIGXCPU, which would otherwise dump core.
+        seconds = ceil(process_time() + limits.seconds)
+        wanted = {resource.RLIMIT_CPU: seconds, resource.RLIMIT_CORE: 0}
+        if sys.platform == "linux":
+            wanted[resource.RLIMIT_AS] = limits.megabytes * 2**20
+        for kind, soft in wanted.items():
+            with suppress(ValueError):  # The administrator's limit is lower.
+                resource.setrlimit(kind, (soft, soft + 1))
 
 
-def _result(folder: Folder, number: int, seed: int) -> Result:
+def _was_short_of_memory(limits: Limits) -> bool:
+    """Return whether this process has come near its limit, by using half of it.
+
+    The solution may then have caught a MemoryError, and failed in some other way.
+    """
+    with suppress(OSError):  # Only Linux has this file, and the limit.
+        if peak := re.search(rb"VmPeak:\s*(\d+) kB", PROCESS_STATUS.read_bytes()):
+            return int(peak[1]) > limits.megabytes * 1024 / 2
+    return False
+
+
+def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
+    """Yield a stage's result, and then better ones, which a limit may cut short."""
     try:
         solution = folder.load_solution()
     except ProjectError as error:
-        return Result("not loaded", str(error))
+        review = reached_limit(error)
+        is_absent = not (folder.path / SOLUTION).is_file()
+        if is_absent or isinstance(error.__cause__, ModuleNotFoundError):
+            review = "a module is missing"
+        yield Result("not loaded", str(error), review=review)
+        return
     project = folder.project
     public = range(project.stages[number - 1].seeds)
     seeds = dict.fromkeys([*public, *range(seed, seed + len(public))])
     failure = stage_failure(project, number, solution, seeds)
     if failure is None:
-        return Result(PASSED)
-    outcome = f"failed: {failure.name}"
-    is_inferred = isinstance(failure.source, Trial) and project.reviews_sequences
-    other_checks = replace(project, models=())
-    if is_inferred and not stage_failure(other_checks, number, solution, seeds):
-        outcome = TO_REVIEW
-    failure = explained(project, failure, solution)
+        yield Result(PASSED)
+        return
     is_secret = failure.case is not None and failure.case.seed not in public
-    if is_secret:  # The simulator adds the seed to the traceback of an exception.
-        traceback = re.sub(r"seed \d+", "a hidden seed", failure.traceback)
-        failure = replace(failure, traceback=traceback)
-    return Result(
-        outcome,
-        report(failure, number, secret_seed=is_secret),
-        page(failure, project, number, secret_seed=is_secret) or "",
-    )
+    result = Result(f"failed: {failure.name}", review=failure.limit)
+    shown = _hidden(failure) if is_secret else failure
+    yield result._replace(feedback=report(shown, number, is_secret))
+    shown = explained(project, failure, solution)
+    shown = _hidden(shown) if is_secret else shown
+    replay = page(shown, project, number, is_secret) or ""
+    result = result._replace(feedback=report(shown, number, is_secret), replay=replay)
+    yield result
+    is_played = not isinstance(failure.source, QuietRun | Scenario)
+    if project.plays_peers and is_played and not failure.limit:
+        stage = project.stages[number - 1]
+        other = stalled_situation(project, stage, solution)
+        other = other or first_failure(stage, solution, seeds)
+        yield result._replace(review=other.limit if other else ONLY_PLAYED)
+
+
+def _hidden(failure: Failure) -> Failure:
+    """Remove the seed that the simulator adds to the traceback of an exception."""
+    traceback = re.sub(r"seed \d+", "a hidden seed", failure.traceback)
+    return replace(failure, traceback=traceback)
 
 
 def feedback_pages(

@@ -136,8 +136,9 @@ class Project:
         models: The generators of its sequences.
         situations_first: Whether the situations precede the scripts and sequences. They
             should if those would report a lack of progress as a wrong result.
-        reviews_sequences: Whether a teacher is asked to read a submission that fails
-            only a sequence, because the models have to infer the solution's state.
+        plays_peers: Whether its scripts and sequences play other nodes. They then make
+            assumptions about the design, so a teacher reviews a stage that fails only
+            those checks.
         steps: What a random run's report tells besides faults and recorded operations.
         evidence: Yields the last lines of every report.
         revealing: Returns a solution that also records what the pictures need. It is
@@ -151,7 +152,7 @@ class Project:
     pictures: Pictures
     models: Sequence[type[Model]] = ()
     situations_first: bool = False
-    reviews_sequences: bool = False
+    plays_peers: bool = True
     steps: Steps | None = None
     evidence: Callable[[Trace], Iterator[str]] | None = None
     revealing: Callable[[ModuleType], ModuleType] | None = None

@@ -295,6 +295,5 @@ PROJECT = Project(
     script=RaftScript,
     pictures=view.pictures,
     steps=view.steps,
-    reviews_sequences=True,
     models=[models.Voting, models.Campaigning, models.Following, models.Leading],
 )
