@@ -135,6 +135,7 @@ FILLS_MEMORY = before_increment(
     [
         ("exit()", "not loaded", ""),
         ("import a_library_of_mine", "not loaded", "missing"),
+        ("open('table.pickle')", "not loaded", "missing"),
         ("__import__('os')._exit(0)", "exited", "exited"),
         pytest.param(SPIN, "timed out", "processor time", marks=posix),
         pytest.param("import os; os.kill(0, 9)", "exited", "signal 9", marks=posix),
@@ -249,6 +250,14 @@ def test_each_row_names_its_student(course: Path, students: dict[str, str]) -> N
     rows = graded(*students)
     assert [row["student"] for row in rows] == list(students.values())
     assert {row["review"] for row in rows} == {"stage 1: why"}
+
+
+@posix
+def test_a_collected_folder_may_not_be_a_link_to_another(course: Path) -> None:
+    Folder.create("lsm", course / "submitted/ann/lsm")
+    Path("submitted/ben").symlink_to("ann")
+    rows = graded("submitted/ann/lsm", "submitted/ben/lsm")
+    assert [grading.LEFT_OUT in row["review"] for row in rows] == [False, True]
 
 
 @posix

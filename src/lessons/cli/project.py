@@ -332,22 +332,28 @@ def grade(
 
     This runs the code in the folders with your permissions.
     """
-    students = _students(submissions)
+    homes = _student_folders(submissions)
+    students = [home.name.encode(errors="backslashreplace").decode() for home in homes]
+    if len(set(students)) < len(students):
+        raise UsageError("Two folders have the same name. Name each after its student.")
     name = name or _usual_project(submissions)
     with usage_errors(ProjectError):
         worth = _stage_points(points, _due_stages(stages, len(find(name).stages)))
     if table.exists():
         raise UsageError(f"{table} already exists. Delete it to grade again.")
     limits = Limits(timeout, memory)
-    folders = [Folder(path, name) for path in submissions]
+    folders = [  # A student's whole folder may be a link, which is then left out.
+        Folder(home if os.path.islink(home) else path, name)
+        for home, path in zip(homes, submissions, strict=True)
+    ]
     graded = grade_all(folders, list(worth), seed, limits, jobs)
     with usage_errors(OSError):
         _write_grades(find(name), students, graded, worth, table)
     return Exit.OK
 
 
-def _students(submissions: list[Path]) -> list[str]:
-    """Name the owner of each folder, without following links."""
+def _student_folders(submissions: list[Path]) -> list[Path]:
+    """Return each submission, or the folder above it that has its student's name."""
     for path in submissions:
         with usage_errors(OSError), suppress(PermissionError):
             path.lstat()
@@ -358,10 +364,7 @@ def _students(submissions: list[Path]) -> list[str]:
         paths = owners
     while len(set(paths)) > 1 and len({path.name for path in paths}) == 1:
         paths = [path.parent for path in paths]
-    names = [path.name.encode(errors="backslashreplace").decode() for path in paths]
-    if len(set(names)) < len(names):
-        raise UsageError("Two folders have the same name. Name each after its student.")
-    return names
+    return paths
 
 
 def _write_grades(

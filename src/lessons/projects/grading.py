@@ -40,6 +40,7 @@ from lessons.viz.html_helpers import escape
 PASSED = "passed"
 ONLY_PLAYED = "failed only scripts or sequences"
 LEFT_OUT = "a link or an unreadable file was left out"
+MISSING = (ModuleNotFoundError, FileNotFoundError)
 MAX_FEEDBACK = 10_000  # Characters for one stage.
 REAL_TIME_FACTOR = 10
 EXIT_SECONDS = 5  # For a process that has closed its pipe.
@@ -224,8 +225,8 @@ def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
     except ProjectError as error:
         review = reached_limit(error)
         is_absent = not (folder.path / SOLUTION).is_file()
-        if is_absent or isinstance(error.__cause__, ModuleNotFoundError):
-            review = "a module is missing"
+        if is_absent or isinstance(error.__cause__, MISSING):
+            review = "a module or a file is missing"
         yield Result("not loaded", str(error), review=review)
         return
     project = folder.project
