@@ -9,6 +9,7 @@ import pytest
 from playwright.sync_api import expect
 
 from tests.effort import one_in
+from tests.viz.browser.documents import Run, document
 from tests.viz.browser.driving import Open, position, wait_frames
 from tools.notebooks.files import all_notebooks, read, source_of, text_of
 
@@ -60,6 +61,20 @@ def test_an_opening_shows_its_failure_and_other_players_their_first_caption(
     expect(page.locator(".lp-sentence")).to_be_hidden()
     show(player_of("quorums", 1), inspect=False)
     expect(current_step(page)).to_have_text("1")
+
+
+def test_a_player_without_captions_opens_when_its_first_nodes_have_started(
+    show: Open,
+) -> None:
+    run = Run("eager", 1, {"a": "Node", "b": "Node", "late": "Node"})
+    run.start(0, "a")
+    greeting = run.send(0, "a", "b", "Hello", 5)
+    run.start(0, "b")
+    run.deliver(5, greeting)
+    run.start(9, "late")
+    page = show(document("eager", "Eager", "A node sends as it starts.", run))
+    assert position(page) == 2
+    expect(page.locator(".lp-node.is-not-started")).to_have_count(1)
 
 
 def test_repeated_clicks_in_one_place_reach_every_caption(show: Open) -> None:

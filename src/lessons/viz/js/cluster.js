@@ -131,12 +131,12 @@ export class Cluster extends MessagePanel {
     const words = new Set();
     const nodes = new Set();
     let faulty = false;
-    for (const [kind, , node, fields, effect] of this.recording.events) {
-      if (kind === "w" && badge in fields) {
+    for (const { kind, node, fields, effect } of this.recording.events) {
+      if (kind === "change" && badge in fields) {
         words.add(showValue(fields[badge]));
         nodes.add(node);
       }
-      if (kind === "f" && (effect?.down || effect?.pause)) faulty = true;
+      if (kind === "fault" && (effect?.down || effect?.pause)) faulty = true;
     }
     if (faulty) words.add("paused");
     return {
@@ -150,8 +150,8 @@ export class Cluster extends MessagePanel {
   findCaptions() {
     const { captions } = this.stage.look;
     let width = 0;
-    for (const [kind, , , fields] of this.recording.events) {
-      if (kind !== "w") continue;
+    for (const { kind, fields } of this.recording.events) {
+      if (kind !== "change") continue;
       for (const [field, words] of captions) {
         if (field in fields) width = Math.max(width, textWidth(`${words} ${showValue(fields[field])}`, CAPTION_FONT));
       }

@@ -2,33 +2,26 @@
 
 const FORMAT = "lessons-player/1";
 
-/** The meaning of the items after [kind, dt] in each event, for those that are indexes. */
-const SHAPES = {
-  b: ["node"],
-  s: ["node", "node", "type"],
-  d: ["send"],
-  x: ["send"],
-  t: ["node"],
-  w: ["node"],
-  n: ["node"],
-  f: [],
-  i: ["node"],
-  r: ["node"],
-  v: ["invariant"],
+/**
+ * An event is stored as [letter, ticks since the previous event, ...fields]. These are the kind and the names of the
+ * fields for each letter, in the order in which lessons.trace.encode writes them.
+ */
+const STORED = {
+  b: { kind: "start", names: ["node"] },
+  s: { kind: "send", names: ["node", "to", "type", "body", "travel", "label"] },
+  d: { kind: "delivery", names: ["send"] },
+  x: { kind: "drop", names: ["send", "reason"] },
+  t: { kind: "timer", names: ["node", "name"] },
+  w: { kind: "change", names: ["node", "fields", "deltas"] },
+  n: { kind: "note", names: ["node", "text", "facts"] },
+  f: { kind: "fault", names: ["name", "args", "effect"] },
+  i: { kind: "invocation", names: ["node", "op", "text"] },
+  r: { kind: "return", names: ["node", "op", "text", "outcome"] },
+  v: { kind: "violation", names: ["invariant", "reason"] },
 };
-export const KINDS = {
-  b: "start",
-  s: "send",
-  d: "delivery",
-  x: "drop",
-  t: "timer",
-  w: "change",
-  n: "note",
-  f: "fault",
-  i: "invocation",
-  r: "return",
-  v: "violation",
-};
+
+/** The fields that are indexes, and what they refer to. */
+const INDEXES = { node: "node", to: "node", type: "type", send: "send", invariant: "invariant" };
 
 export function demand(condition, problem) {
   if (!condition) throw new TypeError(problem);
@@ -60,33 +53,42 @@ function checkRun(run, number) {
     Array.isArray(run.lines) && run.lines.length === run.events.length,
     `run ${number} has ${run.events.length} events but ${run.lines?.length ?? 0} transcript lines`,
   );
+}
+
+/** The events of run `number` as objects with a `kind`, a `wait` in ticks and named fields. Refuses invalid events. */
+export function readEvents(run, number) {
   const sizes = { node: run.nodes.length, type: run.types.length, invariant: (run.invariants ?? []).length };
-  run.events.forEach((event, index) => {
-    const shape = SHAPES[event[0]];
-    demand(shape, `event ${index} of run ${number} is of unknown kind ${JSON.stringify(event[0])}`);
-    demand(event[1] >= 0, `event ${index} of run ${number} goes back in time`);
-    shape.forEach((role, at) => {
-      const value = event[2 + at];
+  const events = [];
+  for (const [letter, wait, ...values] of run.events) {
+    const which = `event ${events.length} of run ${number}`;
+    demand(STORED[letter], `${which} is of unknown kind ${JSON.stringify(letter)}`);
+    demand(wait >= 0, `${which} goes back in time`);
+    const { kind, names } = STORED[letter];
+    const event = { kind, wait, ...Object.fromEntries(names.map((name, at) => [name, values[at]])) };
+    for (const name of names.filter((each) => each in INDEXES)) {
+      const [role, value] = [INDEXES[name], event[name]];
       const good =
-        role === "send" ? isIndex(value, index) && run.events[value][0] === "s" : isIndex(value, sizes[role]);
-      demand(good, `event ${index} of run ${number} names ${role} ${JSON.stringify(value)}, which is not there`);
-    });
-  });
+        role === "send" ? isIndex(value, events.length) && events[value].kind === "send" : isIndex(value, sizes[role]);
+      demand(good, `${which} names ${role} ${JSON.stringify(value)}, which is not there`);
+    }
+    events.push(event);
+  }
+  expandDeltas(events);
+  return events;
 }
 
 /** Expand delta-encoded lists, which store a part of the previous list and the new items. */
-export function wholeLists(run) {
+function expandDeltas(events) {
   const known = new Map();
-  run.events.forEach((event, index) => {
-    if (event[0] !== "w") return;
-    const key = (field) => `${event[2]} ${field}`;
-    for (const [field, [from, kept, added]] of Object.entries(event[4] ?? {})) {
+  events.forEach(({ kind, node, fields, deltas }, index) => {
+    if (kind !== "change") return;
+    const key = (field) => `${node} ${field}`;
+    for (const [field, [from, kept, added]] of Object.entries(deltas ?? {})) {
       const old = known.get(key(field));
       const fits = Array.isArray(old) && isIndex(from, old.length) && isIndex(kept, old.length - from + 1);
       demand(fits && Array.isArray(added), `event ${index} adds to a list that is not there`);
-      event[3][field] = [...old.slice(from, from + kept), ...added];
+      fields[field] = [...old.slice(from, from + kept), ...added];
     }
-    event.length = 4;
-    for (const [field, value] of Object.entries(event[3])) known.set(key(field), value);
+    for (const [field, value] of Object.entries(fields)) known.set(key(field), value);
   });
 }

@@ -89,11 +89,9 @@ export class Events {
   }
 
   touches(index, node) {
-    const event = this.recording.events[index];
-    const [from, to] = "sdx".includes(event[0])
-      ? this.recording.events[event[0] === "s" ? index : event[2]].slice(2, 4)
-      : [-1, -1];
-    return this.recording.places[index] === node || from === node || to === node;
+    const { events, places } = this.recording;
+    const sent = events[this.recording.sendOf(index)];
+    return [places[index], sent?.node, sent?.to].includes(node);
   }
 
   /** The rows that may be shown. An unanswered question hides its event and all later ones. */

@@ -1,6 +1,5 @@
 /** The inspector: details of the selected node or event. */
 
-import { KINDS } from "./document.js";
 import { html, icon, plural, showValue } from "./dom.js";
 
 /** Describes the selected node or event. */
@@ -64,20 +63,21 @@ export class Inspector {
   eventFacts(index) {
     const { recording } = this.stage;
     const event = recording.events[index];
-    if ("sdx".includes(event[0])) return this.messageFacts(index, event[0] === "s" ? index : event[2]);
+    const send = recording.sendOf(index);
+    if (send !== undefined) return this.messageFacts(index, send);
     const { run } = recording;
     const named =
       {
-        w: () => Object.entries(event[3]).map(([field, value]) => [run.fields[field], showValue(value)]),
-        n: () => Object.entries(event[4] ?? {}),
-        f: () => Object.entries(event[3] ?? {}),
-        r: () => [["outcome", event[5]]],
-        t: () => [["timer", event[3]]],
-        v: () => [["why", event[3]]],
-      }[event[0]]?.() ?? [];
+        change: () => Object.entries(event.fields).map(([field, value]) => [run.fields[field], showValue(value)]),
+        note: () => Object.entries(event.facts ?? {}),
+        fault: () => Object.entries(event.args ?? {}),
+        return: () => [["outcome", event.outcome]],
+        timer: () => [["timer", event.name]],
+        violation: () => [["why", event.reason]],
+      }[event.kind]?.() ?? [];
     const where = recording.places[index] >= 0 ? [["node", run.nodes[recording.places[index]]]] : [];
     return {
-      title: `#${index}: ${event[0] === "f" && event[2] === "ask" ? "request" : KINDS[event[0]]}`,
+      title: `#${index}: ${event.kind === "fault" && event.name === "ask" ? "request" : event.kind}`,
       rows: [
         ["at", recording.clock(index)],
         ...where,
@@ -89,7 +89,7 @@ export class Inspector {
 
   messageFacts(index, send) {
     const { recording } = this.stage;
-    const [, , from, to, type, body] = recording.events[send];
+    const { node: from, to, type, body } = recording.events[send];
     const { run } = recording;
     const fates = recording.fates.get(send).map((flight) => {
       if (flight.end < 0) return "still in flight at the end";
@@ -105,7 +105,7 @@ export class Inspector {
         ...fields,
         ["sent", recording.clock(send)],
         ["fate", fates.join("; ")],
-        ["event", `#${index}, its ${KINDS[recording.events[index][0]]}`],
+        ["event", `#${index}, its ${recording.events[index].kind}`],
       ],
     };
   }

@@ -13,11 +13,21 @@ export const MARKS = {
   fail: "M-5 -5L5 5M5 -5L-5 5",
 };
 
+/** The mark of each kind of event that has one on its node's lane. */
+export const SPOTS = {
+  change: "change",
+  timer: "timer",
+  note: "note",
+  start: "start",
+  invocation: "call",
+  return: "call",
+};
+
 /** The shapes of the marks, for those that this run has. */
 export function legend(recording) {
-  const words = { w: "change", t: "timer", n: "note", b: "start", i: "call", x: "fail" };
+  const words = { change: "change", timer: "timer", note: "note", start: "start", invocation: "call", drop: "fail" };
   const says = { call: "client call and return", fail: "lost" };
-  const present = Object.keys(words).filter((kind) => recording.events.some((event) => event[0] === kind));
+  const present = Object.keys(words).filter((kind) => recording.events.some((event) => event.kind === kind));
   return html(
     "p",
     { class: "lp-legend", "aria-hidden": "true" },
@@ -28,7 +38,7 @@ export function legend(recording) {
         svg(
           "svg",
           { viewBox: "-8 -8 16 16", width: 14, height: 14 },
-          kind === "x"
+          kind === "drop"
             ? svg("path", { class: "lp-fail", d: MARKS.fail })
             : svg("g", { class: `lp-mark is-${words[kind]}` }, svg("path", { d: MARKS[words[kind]] })),
         ),

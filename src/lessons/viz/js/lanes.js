@@ -15,7 +15,7 @@ import {
   textWidth,
   toneClass,
 } from "./dom.js";
-import { MARKS, legend } from "./lane-marks.js";
+import { MARKS, SPOTS, legend } from "./lane-marks.js";
 import { State } from "./recording.js";
 
 /** A space-time diagram with one lane per node. Only the visible part is in the DOM. */
@@ -190,9 +190,9 @@ export class Lanes {
       if (tone === undefined) open.delete(node);
       else open.set(node, [tone, this.alongOf(index)]);
     };
-    this.recording.events.forEach(([kind, , node, fields, effect], index) => {
-      if (kind === "w" && badge in fields) change(node, index, tones[showValue(fields[badge])]);
-      if (kind === "f") for (const down of effect?.down ?? []) change(down, index);
+    this.recording.events.forEach(({ kind, node, fields, effect }, index) => {
+      if (kind === "change" && badge in fields) change(node, index, tones[showValue(fields[badge])]);
+      if (kind === "fault") for (const down of effect?.down ?? []) change(down, index);
     });
     for (const [node, [tone, from]] of open) bands.push(this.band(node, tone, from, this.length - 40));
     return bands;
@@ -209,7 +209,7 @@ export class Lanes {
     const out = [{ from: 0, status: "not started" }];
     const state = new State(this.recording.run.nodes.length);
     this.recording.events.forEach((event, index) => {
-      if (event[0] !== "b" && event[0] !== "f") return;
+      if (event.kind !== "start" && event.kind !== "fault") return;
       state.apply(this.recording, index);
       if (state.status[node] !== out[out.length - 1].status) {
         out.push({ from: this.alongOf(index), status: state.status[node], event: index });
@@ -247,11 +247,12 @@ export class Lanes {
   operations() {
     const open = new Map();
     const bars = [];
-    this.recording.events.forEach((event, index) => {
-      if (event[0] === "i") open.set(`${event[2]} ${event[3]}`, index);
-      if (event[0] === "r" && open.has(`${event[2]} ${event[3]}`)) {
-        bars.push(this.operation(open.get(`${event[2]} ${event[3]}`), index));
-        open.delete(`${event[2]} ${event[3]}`);
+    this.recording.events.forEach(({ kind, node, op }, index) => {
+      const key = `${node} ${op}`;
+      if (kind === "invocation") open.set(key, index);
+      if (kind === "return" && open.has(key)) {
+        bars.push(this.operation(open.get(key), index));
+        open.delete(key);
       }
     });
     return [...bars, ...[...open.values()].map((index) => this.operation(index, -1))];
@@ -263,7 +264,7 @@ export class Lanes {
     const [x, y] = this.point(from, across - 5);
     const [w, h] = this.point(to - from, 10);
     return svg("rect", {
-      class: `lp-operation is-${end < 0 ? "open" : this.recording.events[end][5]}`,
+      class: `lp-operation is-${end < 0 ? "open" : this.recording.events[end].outcome}`,
       x,
       y,
       width: w,
@@ -356,13 +357,14 @@ export class Lanes {
   }
 
   mark(index) {
-    const [kind, , , fields] = this.recording.events[index];
-    if (kind === "w" && Object.keys(fields).every((field) => Number(field) === this.stage.look.deadline)) return null;
-    const make = { w: "change", t: "timer", n: "note", b: "start", i: "call", r: "call" }[kind];
+    const { kind, fields } = this.recording.events[index];
+    const { deadline } = this.stage.look;
+    if (kind === "change" && Object.keys(fields).every((field) => Number(field) === deadline)) return null;
+    const make = SPOTS[kind];
     const along = this.alongOf(index);
     const el = make
       ? this.spot(make, index, along)
-      : kind === "f" || kind === "v"
+      : kind === "fault" || kind === "violation"
         ? this.rule(kind, index, along)
         : this.dot(index, along, kind);
     if (el) Object.assign(el, { from: index, to: index });
@@ -384,12 +386,12 @@ export class Lanes {
   toneOf(index) {
     const { badge, tones } = this.stage.look;
     const event = this.recording.events[index];
-    const tone = event[0] === "w" ? tones?.[showValue(event[3][badge])] : undefined;
+    const tone = event.kind === "change" ? tones?.[showValue(event.fields[badge])] : undefined;
     return tone === undefined ? "" : ` ${toneClass(tone)}`;
   }
 
   dot(index, along, kind) {
-    if (kind === "x") return null;
+    if (kind === "drop") return null;
     const [x, y] = this.point(along, this.acrossOf(this.recording.places[index]));
     return svg("g", { class: "lp-mark is-dot" }, svg("circle", { cx: x, cy: y, r: 2.6 }));
   }
@@ -398,8 +400,8 @@ export class Lanes {
   rule(kind, index, along) {
     const event = this.recording.events[index];
     const says = this.recording.run.lines[index].trim();
-    if (kind === "f") return this.line("", event[2], along, says);
-    return this.line("is-broken", `${this.recording.invariants[event[2]].name} broken`, along, says);
+    if (kind === "fault") return this.line("", event.name, along, says);
+    return this.line("is-broken", `${this.recording.invariants[event.invariant].name} broken`, along, says);
   }
 
   line(look, text, along, title = text) {
@@ -453,8 +455,7 @@ export class Lanes {
     for (const at of [this.paintedIndex, index]) {
       if (at === undefined) continue;
       const keys = [`e${at}`];
-      const send = "dx".includes(this.recording.events[at][0]) ? this.recording.events[at][2] : at;
-      for (const flight of this.recording.fates.get(send) ?? []) keys.push(flight.key);
+      for (const flight of this.recording.fates.get(this.recording.sendOf(at)) ?? []) keys.push(flight.key);
       for (const key of keys) if (this.drawn.has(key)) this.paint(this.drawn.get(key));
     }
   }

@@ -2,7 +2,7 @@
 
 import { Controls, NowLine, buildFoot } from "./controls.js";
 import { checkDocument } from "./document.js";
-import { clamp, html, icon, mix, range, setText } from "./dom.js";
+import { clamp, html, icon, mix, setText } from "./dom.js";
 import { Question } from "./questions.js";
 import { Recording } from "./recording.js";
 import { resizeStages, Stage } from "./stage.js";
@@ -21,7 +21,7 @@ export class Player {
     checkDocument(doc);
     this.doc = doc;
     this.uid = `lesson${(players += 1)}`;
-    this.recordings = doc.runs.map((run) => new Recording(run));
+    this.recordings = doc.runs.map((run, number) => new Recording(run, number));
     this.settled = new Set(); // numbers of the questions answered or skipped
     this.stop = new AbortController();
     this.speed = 1;
@@ -207,15 +207,11 @@ export class Player {
     return this.pendingIn(0, step) ? this.beginning : step;
   }
 
-  /** The step at which the initial nodes have started. */
+  /** The step at which the first nodes have started, unless a caption or a question comes sooner. */
   findBeginning() {
-    const settingUp = ({ recording }, index) =>
-      "bw".includes(recording.events[index][0]) && recording.times[index] === recording.times[0];
-    const next = range(this.timeline.count).find(
-      (step) => !this.stages.every((stage) => settingUp(stage, this.timeline.steps[step][stage.which])),
-    );
-    const limits = [next, this.story.steps[0], this.questions[0]?.step].map((step) => step ?? this.timeline.count);
-    return Math.max(0, Math.min(...limits) - 1);
+    const started = Math.max(...this.stages.map(({ first, recording }) => first[recording.beginning()]));
+    const beforeQuestion = (this.questions[0]?.step ?? Infinity) - 1;
+    return Math.max(0, Math.min(started, this.story.steps[0] ?? Infinity, beforeQuestion));
   }
 
   findQuestions(numbers) {

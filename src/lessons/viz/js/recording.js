@@ -1,19 +1,18 @@
 /** A recorded run, and the state of its nodes after each event. */
 
-import { wholeLists } from "./document.js";
+import { readEvents } from "./document.js";
 import { range } from "./dom.js";
 
 /** A run with precomputed absolute times, event locations, messages and causes. */
 export class Recording {
-  constructor(run) {
-    wholeLists(run);
+  constructor(run, number) {
     this.run = run;
-    this.events = run.events;
+    this.events = readEvents(run, number);
     this.count = run.events.length;
     this.invariants = run.invariants ?? [];
     this.clients = new Set(run.clients ?? []);
     let now = 0;
-    this.times = this.events.map((event) => (now += event[1]));
+    this.times = this.events.map((event) => (now += event.wait));
     this.places = this.events.map((event) => this.placeOf(event));
     this.flights = this.findFlights();
     this.fates = new Map();
@@ -28,28 +27,45 @@ export class Recording {
 
   /** The node at which an event happens, or -1 for drops, faults and violations. */
   placeOf(event) {
-    if (event[0] === "d") return this.events[event[2]][3];
-    return "xfv".includes(event[0]) ? -1 : event[2];
+    return event.kind === "delivery" ? this.events[event.send].to : (event.node ?? -1);
+  }
+
+  /** The index of the send of the message that event `index` sends, delivers or drops; undefined for other events. */
+  sendOf(index) {
+    const { kind, send } = this.events[index];
+    return kind === "send" ? index : send;
+  }
+
+  /** The event by which the nodes that start in the run's first instant have all started and set their fields. */
+  beginning() {
+    const started = new Set();
+    let beginning = 0;
+    for (let index = 0; this.times[index] === this.times[0]; index++) {
+      const { kind, node } = this.events[index];
+      if (kind === "start" ? !started.has(node) : kind === "change" && index === beginning + 1) beginning = index;
+      if (kind === "start") started.add(node);
+    }
+    return beginning;
   }
 
   /** One flight for each end of a message: a delivery, a drop, a copy, or "open" when the run ends first. */
   findFlights() {
     const flights = [];
     const ended = new Set();
-    this.events.forEach((event, index) => {
-      if (event[0] !== "d" && event[0] !== "x") return;
-      const fate = event[0] === "d" ? "arrives" : "lost";
-      flights.push(this.flight(event[2], index, fate, ended.has(event[2]), event[3]));
-      ended.add(event[2]);
+    this.events.forEach(({ kind, send, reason }, index) => {
+      if (kind !== "delivery" && kind !== "drop") return;
+      const fate = kind === "delivery" ? "arrives" : "lost";
+      flights.push(this.flight(send, index, fate, ended.has(send), reason));
+      ended.add(send);
     });
     this.events.forEach((event, index) => {
-      if (event[0] === "s" && !ended.has(index)) flights.push(this.flight(index, -1, "open", false, ""));
+      if (event.kind === "send" && !ended.has(index)) flights.push(this.flight(index, -1, "open", false, ""));
     });
     return flights.sort((a, b) => a.send - b.send);
   }
 
   flight(send, end, fate, copy, why) {
-    const [, , from, to, type, , , words] = this.events[send];
+    const { node: from, to, type, label } = this.events[send];
     return {
       key: `${send}.${end}`,
       send,
@@ -60,7 +76,7 @@ export class Recording {
       from,
       to,
       type,
-      label: words ?? this.run.types[type],
+      label: label ?? this.run.types[type],
     };
   }
 
@@ -86,7 +102,7 @@ export class Recording {
 
   /** Happens-before: the events that can have caused event `index`, and those it can have caused. */
   cone(index) {
-    const causes = (at) => (this.events[at][0] === "d" ? [this.previous[at], this.events[at][2]] : [this.previous[at]]);
+    const causes = (at) => [this.previous[at], this.events[at].kind === "delivery" ? this.events[at].send : -1];
     const arrivals = (at) => (this.fates.get(at) ?? []).filter((f) => f.fate === "arrives").map((f) => f.end);
     return {
       event: index,
@@ -118,9 +134,9 @@ export class Recording {
       timers[node].events.push(index);
       timers[node].runs.push(run);
     };
-    this.events.forEach(([kind, , node, fields], index) => {
-      if (kind === "b") set(node, index, null);
-      if (kind !== "w" || !(field in fields)) return;
+    this.events.forEach(({ kind, node, fields }, index) => {
+      if (kind === "start") set(node, index, null);
+      if (kind !== "change" || !(field in fields)) return;
       const now = this.times[index];
       const [since, until] = Array.isArray(fields[field]) ? fields[field] : [this.seconds(now), fields[field]];
       const length = (until - since) * this.run.scale;
@@ -189,9 +205,9 @@ export class State {
       this.latest[place] = index;
       this.changed[place] = null;
     }
-    if (event[0] === "b") this.status[place] = "up";
-    else if (event[0] === "w") this.change(place, event[3]);
-    else if (event[0] === "f") this.suffer(event[4] ?? {});
+    if (event.kind === "start") this.status[place] = "up";
+    else if (event.kind === "change") this.change(place, event.fields);
+    else if (event.kind === "fault") this.suffer(event.effect ?? {});
   }
 
   change(node, fields) {
