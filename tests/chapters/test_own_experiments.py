@@ -12,7 +12,9 @@ from lessons.chapters import declaration, full_name, listing_module
 from lessons.classroom.editing import MAGIC
 from lessons.node import ProtocolUsageError
 from lessons.page.dependencies import prerequisites
+from lessons.trace import Noted
 from lessons.viz import play
+from lessons.viz.draw.render import to_svg
 from tests.edits import sources
 
 #: The class that identifies each chapter's experiment.
@@ -113,6 +115,23 @@ def test_the_picture_shows_the_experiment(
     names = adapted(chapter, changes)
     picture = declaration(full_name(chapter) or chapter, "view", view)
     assert drawn in str(play(names["sim"].trace, **picture).scene.document())
+
+
+@pytest.mark.parametrize(
+    ("chapter", "view"), [("raft", "VIEW"), ("failure_detection", "TABLES_VIEW")]
+)
+def test_nodes_that_start_late_are_not_drawn_as_crashed(
+    chapter: str, view: str
+) -> None:
+    trace = adapted(chapter, {})["sim"].trace
+    early = Noted(0, -1.0, trace[0].node, "Every start is late.", {})
+    trace.events = (early, *trace.events[1:])
+    picture = declaration(full_name(chapter) or chapter, "view", view)
+    for scene in play(trace, **picture).scene.scenes:
+        _, frame = next(scene.frames(trace))
+        words = f"{frame.describe()} {re.findall('>([^<]+)</text', to_svg(frame))}"
+        assert "not started" in words
+        assert not re.search("crashed|down|dead|erased|✕", words)
 
 
 def test_a_still_picture_shows_the_moment_that_was_asked_for() -> None:

@@ -173,7 +173,7 @@ def test_a_moment_does_not_reveal_the_future(trace: Trace) -> None:
         return "nothing"
 
     assert len(list(Scene(draw).frames(trace))) < len(seen) == len(trace)
-    assert seen[0] == ("1 ticket", None, 0, True, False)
+    assert seen[0] == ("1 ticket", None, 0, True, True)
     assert seen[trace.only(Sent)[1].index] == ("1 ticket", "unknown", 2, False, True)
     assert seen[trace.only(Returned)[0].index] == ("2 tickets", "ok", 0, False, True)
     assert seen[len(trace) - 1][-1] is False

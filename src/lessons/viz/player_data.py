@@ -9,6 +9,7 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.node import plain_number
 from lessons.trace.encode import encode_run
+from lessons.trace.events import Changed, Started
 from lessons.viz.deltas import splice
 from lessons.viz.draw import Scene
 from lessons.viz.draw.moment import NEEDS_OBSERVER
@@ -30,7 +31,7 @@ class Mark:
     Args:
         event: The index of the event, or a substring of its line. The first matching
             line of the transcript is used, or else the first matching sentence in the
-            player.
+            player. 0 stands for the beginning, when the first nodes have all started.
         text: The annotation.
         run: The index of the run, if the player has several.
         flag: A few words on why this step matters most. Its button then stands out.
@@ -129,6 +130,31 @@ class PlayerData:
         for name, what in (("marks", "mark"), ("predictions", "prediction")):
             placed = tuple(self._placed(item, what) for item in getattr(self, name))
             object.__setattr__(self, name, placed)
+        marks = tuple(
+            replace(mark, event=mark.event or self._beginning(mark.run))
+            for mark in self.marks
+        )
+        object.__setattr__(self, "marks", marks)
+
+    def _beginning(self, run: int) -> int:
+        """Return the event by which the first nodes have started and set their fields.
+
+        It comes before the run's other marks and its predictions.
+        """
+        trace = self.traces[run]
+        items: list[Any] = [*self.marks, *self.predictions]
+        later = [item.event for item in items if item.run == run and item.event]
+        started: set[str] = set()
+        beginning = 0
+        for event in trace.events[: min(later, default=len(trace))]:
+            if event.time > trace[0].time:
+                break
+            if isinstance(event, Started) and event.node not in started:
+                started.add(event.node)
+                beginning = event.index
+            elif isinstance(event, Changed) and event.index == beginning + 1:
+                beginning = event.index
+        return beginning
 
     def _check_runs(self) -> None:
         if not 1 <= len(self.runs) <= MAX_RUNS:

@@ -221,6 +221,7 @@ class Box(Framed):
         badge, badge_tone = {
             "down": ("down", "failed"),
             "paused": ("paused", "pending"),
+            "not started": ("not started", "muted"),
         }.get(status, (self.badge, self.tone))
         if badge:
             width = text_width(badge, bold=True) + 12

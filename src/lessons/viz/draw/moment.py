@@ -43,7 +43,8 @@ class NodeState:
     Attributes:
         name: The node's name.
         kind: The name of its class.
-        liveness: "not started", "up", "paused" or "down".
+        liveness: "not started", "up", "paused" or "down". Only "down" means a crash.
+            The nodes that start in a run's first instant are up from its first event.
         fields: Its watched fields by name.
     """
 
@@ -246,7 +247,11 @@ def _initial_nodes(trace: Trace) -> dict[str, NodeState]:
     fields = {name: dict.fromkeys(trace.watched.get(name, ())) for name in trace.nodes}
     for event in reversed(trace.only(Changed)):
         fields[event.node].update(event.after)
+    # Nodes that start together have an event each, but none of them is late.
+    first = {e.node for e in trace.only(Started) if e.time == trace[0].time}
     return {
-        name: NodeState(name, kind, "not started", fields[name])
+        name: NodeState(
+            name, kind, "up" if name in first else "not started", fields[name]
+        )
         for name, kind in trace.nodes.items()
     }

@@ -25,7 +25,7 @@ def server_disc(
 
     Args:
         name: The server's name. Messages travel to its disc.
-        role: Its role, or "crashed".
+        role: Its role, or else "crashed" or "not started".
         term: Its term, if that is known.
         votes: For a candidate, the numbers of its votes and of all voters.
         radius: ``SMALL`` or ``LARGE``. The crown needs 20 pixels more.
@@ -35,7 +35,7 @@ def server_disc(
     disc = Sketch(2 * radius, 2 * radius)
     tone = "failed" if is_wrong else tone_class(term)
     fill, ink = "chip", tone
-    if role == "crashed":
+    if role in ("crashed", "not started"):
         fill, tone, ink = "box dashed", "muted", "muted"
     elif role == "leader":
         fill, ink = "solid", "inverse"
@@ -46,7 +46,9 @@ def server_disc(
     if term is not None:
         lines["term"] = (f"term {term}", ink, 13)
     word = status or role
-    if word not in ("follower", "") and text_width(word) < 1.75 * radius:
+    if role == "not started":  # These words need the term's line too.
+        lines |= {"term": ("not", ink, 13), "role": ("started", ink, 13)}
+    elif word not in ("follower", "") and text_width(word) < 1.75 * radius:
         lines["role"] = (word, "failed" if role == "crashed" else ink, 13)
     y = radius - 1 - (len(lines) - 1) * pitch / 2 - (5 if votes else 0)
     for key, (text, style, font_size) in lines.items():

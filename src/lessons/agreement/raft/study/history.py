@@ -60,8 +60,10 @@ class History:
                 self.committed[index] = log[index]
 
     def role_of(self, server: NodeState) -> str:
-        """Return a server's role, or "crashed"."""
-        return str(server.role.value) if server.up else "crashed"
+        """Return a server's role, or else "crashed" or "not started"."""
+        if server.liveness == "down":
+            return "crashed"
+        return str(server.role.value) if server.up else server.liveness
 
     @property
     def leaders(self) -> list[NodeState]:

@@ -260,7 +260,7 @@ def draw_job(moment: Moment) -> Content:
     workers = [node for node in moment.servers if node.name != "master"]
     boxes = []
     for worker in workers:
-        tone: Tone = MAP if worker.up or worker.liveness == "paused" else "failed"
+        tone: Tone = "failed" if worker.liveness == "down" else MAP
         outputs = [
             Chip(task, tone=tone, struck=tone == "failed", cue=False)
             for task in sorted(worker.stored, key=lambda name: (len(name), name))

@@ -31,10 +31,8 @@ from lessons.viz.draw.moment import NodeState
 
 def true_state(moment: Moment, node: NodeState) -> Chip:
     """Draw the state that a node is really in."""
-    if not node.up:
-        return Chip("down", tone="muted", width=48)
-    if node.liveness == "paused":
-        return Chip("paused", tone="muted", width=48)
+    if node.liveness != "up":
+        return Chip(node.liveness.replace(" ", "\n"), tone="muted", width=48)
     others = [each.name for each in moment.servers if each.name != node.name]
     if all((name, node.name) in moment.cuts for name in others):
         return Chip("cut\noff", tone="muted", width=48)

@@ -95,7 +95,8 @@ def draw_lost_update(moment: Moment) -> Content:
 def memory_and_disk(moment: Moment) -> Box:
     """Draw the counter, with its memory and, if that is watched, its disk."""
     counter = moment["counter"]
-    memory: list[Content] = [Text("erased", tone="muted")]
+    absent = "erased" if counter.liveness == "down" else "empty"
+    memory: list[Content] = [Text(absent, tone="muted")]
     if counter.up:
         tone = "failed" if moment.violation else None
         memory = [Chip(f"total {counter.total}", tone=tone)]

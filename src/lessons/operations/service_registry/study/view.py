@@ -55,15 +55,12 @@ def draw_gateway(moment: Moment) -> Box:
     """Draw the gateway's cache, and the number of requests that have failed."""
     gateway = moment["gateway"]
     content: list[Content] = [Text("cache", tone="muted")]
-    content += [
-        Column(
-            [
-                Text(name) if moment[name].up else Text(f"{name}: dead", tone="failed")
-                for name in gateway.listed
-            ],
-            gap=2,
-        )
+    dead = {node.name for node in moment.servers if node.liveness == "down"}
+    listed = [
+        Text(f"{name}: dead", tone="failed") if name in dead else Text(name)
+        for name in gateway.listed
     ]
+    content.append(Column(listed, gap=2))
     broken = not gateway.listed and bool(moment.violation or gateway.lost)
     if broken:
         content.append(Chip("empty", tone="failed"))

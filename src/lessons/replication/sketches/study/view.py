@@ -141,7 +141,8 @@ def picture(
         added = received.get((name, number), 0)
         for each in fields["items"][:added]:
             union.add(each)
-        has_crashed = number != moment[name].incarnation or not moment[name].up
+        node = moment[name]
+        has_crashed = number != node.incarnation or node.liveness == "down"
         title = f"{name}, incarnation {number}{' (crashed)' if has_crashed else ''}"
         status = f"{added} of {len(fields['items'])} events reported"
         note = Text(status, tone="pending" if added < len(fields["items"]) else None)
@@ -155,7 +156,7 @@ def picture(
     if min(values) != expected:
         answer += f", but should be {expected}"
         tone = "failed"
-    title = "Aggregator" if aggregator.up else "Aggregator (crashed)"
+    title = "Aggregator (crashed)" if aggregator.liveness == "down" else "Aggregator"
     grid = counters(aggregator.cells, empty.width, marked, tone)
     total = Box(title, [grid, Text(answer, bold=True)], dashed=not aggregator.up)
     rows = [Row(pair, overflow="stack") for pair in in_rows(boxes, 2)]

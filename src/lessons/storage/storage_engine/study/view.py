@@ -113,7 +113,7 @@ def draw_transfer(moment: Moment) -> Content:
         elif number < alice.acked:
             stored.append(_record(number, f"{label}\nlost", "failed"))
     erased = None
-    if not db.up or moment.violation:
+    if db.liveness == "down" or moment.violation:
         erased = Text("erased by the power failure", tone="failed")
     noun = "write" if alice.acked == 1 else "writes"
     acknowledged = Text(f"{alice.acked} {noun}\nacknowledged", tone="ok")

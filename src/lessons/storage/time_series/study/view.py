@@ -149,7 +149,7 @@ def _curve(
         shapes.append(At(x_of(time), height + 11, Text(text, tone="muted")))
     buffered = times_of(server.fields.get("buffered", ()))
     held = times_of(server.fields.get("samples", ()))
-    if not server.up:
+    if server.liveness == "down":
         held -= buffered
     for time in sorted(held | times_of(moment["host"].fields.get("samples", ()))):
         if not start <= time <= end:
