@@ -134,6 +134,16 @@ def test_nodes_that_start_late_are_not_drawn_as_crashed(
         assert not re.search("crashed|down|dead|erased|✕", words)
 
 
+@pytest.mark.parametrize("chapter", ["service_registry", "cache"])
+def test_a_run_opens_without_a_failure_or_a_blank_value(chapter: str) -> None:
+    picture = declaration(full_name(chapter) or chapter, "view", "VIEW")
+    trace = adapted(chapter, {})["sim"].trace
+    (scene,) = play(trace, **picture).scene.scenes
+    _, frame = next(scene.frames(trace))
+    assert "failed" not in to_svg(frame).rpartition("</style>")[2]
+    assert not re.search("= ?</text", to_svg(frame))
+
+
 def test_a_still_picture_shows_the_moment_that_was_asked_for() -> None:
     names = adapted("merkle_trees", {})
     for time, is_equal in [(0.15, True), (3.9, False), (7.0, True)]:

@@ -217,6 +217,8 @@ def test_the_picture_shows_the_cause(chapter: str, design: str, cause: str) -> N
     [
         ("merkle_trees", "NoTieBreak", "out of date"),
         ("byzantine", "NoCommitPhase", "pay Carol"),  # It belongs to another slot.
+        ("sketches", "AddsRegisters", "true count: 18"),  # Only 12 have been merged.
+        ("replicated_kv", "NoSavedResults", "n1 (leader)"),  # It has crashed.
     ],
 )
 def test_the_picture_makes_no_false_claim(

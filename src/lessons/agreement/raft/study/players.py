@@ -217,7 +217,7 @@ def election_restriction() -> Player:
         "alice",
         "acknowledged",
         0.2,
-        "x is committed on n1 and n2. n3 has missed it.",
+        "n1 and n2 store x, so n1 has committed it. n3 has missed it.",
     )
     annotations = marks(
         correct,

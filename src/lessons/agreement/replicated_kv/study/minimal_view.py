@@ -109,7 +109,7 @@ def draw_cluster(moment: Moment) -> Content:
             Text("log", tone="muted"),
             log(server),
         ]
-        title = f"{server.name} ({server.role.value})"
+        title = f"{server.name} ({server.role.value})" if server.up else server.name
         boxes.append(Box(title, Column(parts, gap=4), node=server.name))
     servers = Row(boxes, gap=24, align="start")
     names = [node.name for node in moment.clients]

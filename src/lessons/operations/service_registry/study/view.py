@@ -28,10 +28,14 @@ from lessons.viz.draw import (
 def draw_registry(moment: Moment, node: Any, names: list[str], narrow: bool) -> Box:
     """Draw a registry's list, with the time left on each lease if it is known."""
     ages = node.fields.get("ages")
+    registered = {
+        name for change in moment.changes for name in change.after.get("listed", ())
+    }
     rows: list[list[Content]] = []
     for name in names:
         if name not in node.listed:
-            rows.append([Text(name, tone="muted"), Text("not listed", tone="failed")])
+            tone = "failed" if name in registered else "muted"
+            rows.append([Text(name, tone="muted"), Text("not listed", tone=tone)])
         elif ages is None:
             rows.append([Text(name), Text("listed", tone="ok")])
         else:

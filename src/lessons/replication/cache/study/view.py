@@ -39,8 +39,9 @@ def database(moment: Moment) -> Box:
         Chip(f"{value} for {client.title()}", tone=tone)
         for client, value in node.replies
     ]
+    row = f"price = {node.price}" if node.price else "no price"
     content = [
-        Chip(f"price = {node.price}", tone="new", width=120, height=44),
+        Chip(row, tone="new" if node.price else None, width=120, height=44),
         Text(f"queries: {node.queries}", tone="muted"),
         *replies,
     ]
@@ -145,7 +146,7 @@ def narrate(event: object) -> str:
         case Changed(after={"status": text}):
             return f"status: {text}"
         case Changed(after={"price": price}):
-            return f"holds the price {price}"
+            return f"holds the price {price}" if price else "holds no price"
         case Changed(after={"entry": entry}):
             return f"caches the price {entry.text}" if entry else "is empty"
         case Changed(after={"lease": lease}):

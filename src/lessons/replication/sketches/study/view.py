@@ -43,13 +43,18 @@ def summary(cells: Sequence[int]) -> Content:
     )
 
 
+def reported(moment: Moment) -> set[str]:
+    """Return the visitors whom the reports that have arrived describe."""
+    received = moment["aggregator"].received
+    return {item for name, _, added in received for item in moment[name].items[:added]}
+
+
 def wrong_registers(moment: Moment) -> Content:
     """Draw the merged registers, and mark those that the reports do not justify."""
     aggregator = moment["aggregator"]
     union = minimal.HyperLogLog(4)
-    for server, _, added in aggregator.received:
-        for item in moment[server].items[:added]:
-            union.add(item)
+    for item in reported(moment):
+        union.add(item)
     cells: list[Content] = []
     for actual, expected in zip(aggregator.cells, union.cells, strict=True):
         if actual == expected:
@@ -85,7 +90,8 @@ def draw_visitors(moment: Moment) -> Content:
         sketch.cells = list(cells)
         answer = round(sketch.count())
         merged = wrong_registers(moment) if moment.violation else summary(cells)
-    truth = len(set(all_items))
+    # A report that is still on its way is not the fault of the merge.
+    truth = len(reported(moment) if merged and moment.violation else set(all_items))
     tone: Tone = "failed" if moment.violation else "new"
     verdict = ""
     if moment.violation:
