@@ -55,11 +55,18 @@ def server_disc(
         disc.text(key, radius, y, text, style, font_size)
         y += pitch
     if votes:
-        granted, voters = votes
-        gap = min(10, 1.4 * radius // max(1, voters))
-        disc.layer = 1
-        for number in range(voters):
-            x = radius + gap * (number - (voters - 1) / 2)
-            look = "solid" if number < granted else "frame"
-            disc.circle(f"vote {number}", x, y - 1, gap / 2 - 1, f"{look} {tone}")
+        _draw_votes(disc, votes, radius, y - 1, tone)
     return disc
+
+
+def _draw_votes(
+    disc: Sketch, votes: tuple[int, int], radius: int, y: float, tone: str
+) -> None:
+    """Draw a dot for each voter, and fill one for each vote."""
+    granted, voters = votes
+    gap = min(10, 1.4 * radius // max(1, voters))
+    disc.layer = 1
+    for number in range(voters):
+        x = radius + gap * (number - (voters - 1) / 2)
+        look = "solid" if number < granted else "frame"
+        disc.circle(f"vote {number}", x, y, gap / 2 - 1, f"{look} {tone}")
