@@ -112,8 +112,9 @@ def page_html(outputs: list[Output]) -> str:
     ]
 
     def address(name: str) -> str:
-        paths = (Path(ROOT, folder, name) for folder in config["html_static_path"])
-        return next(path for path in paths if path.exists()).as_uri()
+        entries = (Path(ROOT, entry) for entry in config["html_static_path"])
+        paths = (entry / name if entry.is_dir() else entry for entry in entries)
+        return next(p for p in paths if p.name == name and p.exists()).as_uri()
 
     head = [
         f'<link rel="stylesheet" href="{address(name)}">'
