@@ -33,6 +33,8 @@ def exhibit_of(cell: Cell, show: str, minimal: str) -> str:
         return ""
     if show == "code":
         return highlight(source_of(cell)) + outputs_of(cell)
+    if show == "result":
+        return _output(cell, cell["outputs"][-1])
     if sections := (show or selector_of(cell) or "").split():
         parts = [dedent(selected_text(minimal, section)) for section in sections]
         return highlight("\n\n".join(parts))
