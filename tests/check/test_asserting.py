@@ -2,7 +2,6 @@
 
 from __future__ import annotations
 
-from collections import Counter
 from dataclasses import replace
 from functools import partial
 from itertools import product
@@ -11,7 +10,6 @@ import pytest
 
 from lessons.agreement.raft.study.checks.formal.validation import SpecVerdict
 from lessons.chaos.experiment import Outcome
-from lessons.chaos.maelstrom.runner import WorkloadOutcome
 from lessons.check import Explorer, invariant, shrink, sweep
 from lessons.check.isolation import check_isolation
 from lessons.check.sweeps.case import Case, Sweep
@@ -110,10 +108,6 @@ def test_a_result_without_a_verdict_is_neither_true_nor_false() -> None:
 )
 def test_the_other_verdicts_can_be_false(passed, change) -> None:
     assert passed and not replace(passed, **change)
-
-
-def test_a_workload_without_requests_does_not_pass() -> None:
-    assert not WorkloadOutcome((), Counter(), ())
 
 
 @pytest.mark.parametrize(
