@@ -98,12 +98,7 @@ class Explorer:
             copies=copies,
         )
         self._broken_before = first.sim.violation
-        unknown = set(without) - set(REDUCTIONS)
-        if unknown or isinstance(without, str):
-            raise ValueError(
-                f"without is {without!r}: it must be a list of names from "
-                f"{', '.join(REDUCTIONS)}"
-            )
+        _check_reductions(without)
         self._system = System(
             self._built, first, after, bounds, prune="domination" not in without
         )
@@ -281,6 +276,15 @@ _DIFFERENT = (
     "messages, such as a global variable. After\n{schedule}\n"
     "expected {one}, but found {other}"
 )
+
+
+def _check_reductions(without: Collection[str]) -> None:
+    unknown = set(without) - set(REDUCTIONS)
+    if unknown or isinstance(without, str):
+        raise ValueError(
+            f"without is {without!r}: it must be a list of names from "
+            f"{', '.join(REDUCTIONS)}"
+        )
 
 
 def _at_least_one(name: str, value: int | None) -> float:
