@@ -11,7 +11,7 @@ from tests.effort import one_in
 from tests.page.browser.conftest import needs_python
 from tests.page.browser.reader import SECOND, TIMEOUT
 from tests.page.browser.tab import move_a_slider, open_notebook, run
-from tests.viz.browser.student import Student
+from tests.viz.browser.student import Student, foreign_notebook
 
 if TYPE_CHECKING:
     from pathlib import Path
@@ -113,6 +113,15 @@ def test_a_chapter_runs_as_far_as_a_browser_can_and_survives_reopening(
     files = opened.value.locator(".jp-DirListing-item")
     files.get_by_text("partitioning").dblclick(timeout=TIMEOUT)
     files.get_by_text("hash_ring.ipynb").wait_for()
+    opened.value.close()
+
+    upload = {"type": "notebook", "format": "json", "content": foreign_notebook()}
+    save = "it => jupyterapp.serviceManager.contents.save('other.ipynb', it)"
+    page.evaluate(save, upload)
+    page.goto(f"{address}/lite/notebooks/index.html?path=other.ipynb")
+    page.get_by_text("A task").wait_for()
+    assert "widgets" not in student.panel("content.model.metadata")
+    assert not student.panel("content.model.cells.get(1).trusted")
 
 
 def events_heard_by(page: Page) -> list[str]:

@@ -190,8 +190,10 @@ def test_citations_link_to_their_source_and_terms_to_the_glossary(
     cited.wait_for(timeout=TIMEOUT)
     assert cited.inner_text() == "Lamport 1978"
     assert "Time, Clocks" in (cited.get_attribute("title") or "")
-    for link, entry in (("Nygard 2007", "nygard07"), ("replicas", "replica")):
-        page.get_by_role("link", name=link).click()
+    # The last link is in the glossary.
+    links = {"Nygard 2007": "nygard07", "replicas": "replica"}
+    for link, entry in (*links.items(), ("version check", "version check")):
+        page.get_by_role("link", name=link).first.click()
         page.wait_for_function(
             """(entry) => [...document.querySelectorAll(".jp-MarkdownViewer strong")]
                 .filter(it => it.textContent === entry)

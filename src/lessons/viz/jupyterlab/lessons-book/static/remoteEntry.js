@@ -15,6 +15,7 @@
   // JupyterLite has only the notebooks, but it is part of the site, which has the other pages.
   const isLite = options.lessonsFrontEnd === "lite";
   const isOwnFrontEnd = isLite || options.lessonsFrontEnd === "lab";
+  const roots = new WeakMap(); // the previews that we have opened -> the book's folder
   const words = (text) => text.toLowerCase().replace(/[^a-z0-9]+/g, " ");
   const bundlesOf = (notebook) => notebook.cells.flatMap((cell) => cell.outputs ?? []).map((it) => it.data ?? {});
 
@@ -25,11 +26,13 @@
   }
 
   /** By default, JupyterLab would open the glossary or the bibliography at its first line. */
-  async function openEntry(app, path, term) {
-    const request = { path, factory: "Markdown Preview", options: { mode: "split-right" } };
+  async function openEntry(app, root, page, term) {
+    const request = { path: `${root}book/${page}.md`, factory: "Markdown Preview", options: { mode: "split-right" } };
     const preview = await app.commands.execute("docmanager:open", request);
+    if (!preview) return;
+    roots.set(preview, root);
     // An entry's paragraph starts with its terms or its key in bold. The preview is rendered asynchronously.
-    for (let tries = 0; preview && term && tries < 50; tries++) {
+    for (let tries = 0; term && tries < 50; tries++) {
       const names = [...preview.node.querySelectorAll("p > strong:has(+ br)")];
       const name = names.find((it) => words(it.textContent) === words(term));
       if (name) return name.parentElement.scrollIntoView();
@@ -37,18 +40,23 @@
     }
   }
 
+  /** Return the book's folder if a panel shows one of its notebooks, or a page that one of them has opened. */
+  function rootOf(panel) {
+    if (roots.has(panel)) return roots.get(panel);
+    const [, root] = /^(.*\/|)notebooks\/.*\.ipynb$/.exec(panel?.context?.path ?? "") ?? [];
+    return root !== undefined && bundlesOf(panel.context.model.toJSON()).some(isOurs) ? root : undefined;
+  }
+
   function follow(app, event) {
-    const href = event.target.closest?.(".jp-Notebook a")?.getAttribute("href") ?? "";
+    const href = event.target.closest?.(":is(.jp-Notebook, .jp-MarkdownViewer) a")?.getAttribute("href") ?? "";
     const [link, page, anchor = ""] = BOOK_LINK.exec(href.replace(PROJECT_LINK, "book/$1")) ?? [];
     if (!link) return;
     if (isLite) window.open(`../../book/${page}.html${anchor}`);
     else {
-      const { path, model } = app.shell.currentWidget?.context ?? {};
-      const [, root] = /^(.*\/|)notebooks\//.exec(path ?? "") ?? [];
       const hasPanes = app.name !== "Jupyter Notebook"; // It opens every file in a tab of the browser.
+      const root = rootOf(app.shell.currentWidget);
       if (root === undefined || !hasPanes || !["glossary", "bibliography"].includes(page)) return;
-      if (!bundlesOf(model.toJSON()).some(isOurs)) return;
-      openEntry(app, `${root}book/${page}.md`, anchor.replace(/#(term|cite)-/, ""));
+      openEntry(app, root, page, anchor.replace(/#(term|cite)-/, ""));
     }
     event.preventDefault();
     event.stopPropagation();
@@ -95,6 +103,8 @@
       if ((request?.type ?? model.type) !== "notebook" || !model.content) return model;
       // In the book's own front ends, no widget outlives its kernel.
       if (isOwnFrontEnd) delete model.content.metadata?.widgets;
+      // Only a server can tell whether this user has run a cell.
+      if (isLite) for (const cell of model.content.cells ?? []) delete cell.metadata?.trusted;
       if (model.content.cells) dropWidgets(model.content);
       return model;
     };
