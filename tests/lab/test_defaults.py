@@ -15,7 +15,7 @@ from lessons.replication.data_sync.study.minimal_scenarios import (
     WatchedReplica,
     devices,
 )
-from tests.lab.labs import COUNTERS
+from tests.lab.labs import COUNTERS, SHELF
 from tests.lab.playing import offer, play
 
 
@@ -45,6 +45,15 @@ def test_a_lab_without_a_view_narrates_its_main_button() -> None:
         play(session, offer(action.id, **prefilled(action)))["story"]
         != opening["story"]
     )
+
+
+def test_only_its_author_can_call_a_lab_correct() -> None:
+    (option,) = Session(SHELF).display()["designs"]["options"]
+    assert option["label"] != "Correct"
+    (option,) = Session(find("partitioning/peer_to_peer")).display()["designs"][
+        "options"
+    ]
+    assert option["label"] == "Correct"
 
 
 def prefilled_on_the_phone(label: str) -> dict[str, Any]:

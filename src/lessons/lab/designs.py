@@ -17,7 +17,6 @@ if TYPE_CHECKING:
 
 Parameters = Mapping[str, Any]
 CORRECT_LABEL = "Correct"
-COMPARISON_LABEL = "All, as printed"  # A case study runs its designs side by side.
 NAIVE = "Naive: "
 
 
@@ -72,7 +71,7 @@ def selector(lab: BaseLab, run: Run, uses_edit: bool) -> dict[str, Any]:
         options.append(current)
     if is_edited(chapter_of(lab.name)):
         correct = [each for each in options if each.label == CORRECT_LABEL]
-        edited = {each.label: _edited(each) for each in [*correct, current]}
+        edited = {each.label: _edited(lab, each) for each in [*correct, current]}
         options[:0] = edited.values()
         current = edited[current.label] if uses_edit else current
     given = {**lab.defaults, **(run.challenge.parameters if run.challenge else {})}
@@ -115,7 +114,7 @@ def _options(lab: BaseLab, run: Run) -> Iterator[Option]:
     if mistake and has(run.parameters, defaults):
         yield Option(f"{NAIVE}{mistake}", run.parameters, naive=True)
         defaults = dict(lab.defaults)
-    yield _option(lab, defaults)
+    yield _option(lab, lab.defaults if mistake else defaults)
     for name, field in choices.items():
         others = (each for each in field.options if each != defaults[name])
         yield from (_option(lab, {**defaults, name: each}) for each in others)
@@ -124,13 +123,13 @@ def _options(lab: BaseLab, run: Run) -> Iterator[Option]:
 def _option(lab: BaseLab, parameters: Parameters) -> Option:
     labels = [lab.design_label(parameters[name]) for name in _choices(lab)]
     label = "; ".join(each for each in labels if each != CORRECT_LABEL)
-    usual = COMPARISON_LABEL if lab.name.startswith("cases/") else CORRECT_LABEL
+    usual = CORRECT_LABEL if labels else lab.design
     naive = any(lab.is_naive(parameters[name]) for name in _choices(lab))
     return Option(label or usual, parameters, naive)
 
 
-def _edited(option: Option) -> Option:
-    is_usual = option.label in (CORRECT_LABEL, COMPARISON_LABEL)
+def _edited(lab: BaseLab, option: Option) -> Option:
+    is_usual = option.label in (CORRECT_LABEL, lab.design)
     base = "" if is_usual else f" + {option.label}"
     return Option(f"Your edit{base}", option.parameters, option.naive, edit=True)
 

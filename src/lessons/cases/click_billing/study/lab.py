@@ -127,5 +127,6 @@ LAB = BoardLab(
     title="Four designs, one bill",
     caption="Of 36 clicks, six are sent twice and six are late. A worker crashes.",
     instructions="Each symbol is a click. Drag the crash, or select a design's name.",
+    design="All, as printed",
     challenges=CHALLENGES,
 )

@@ -148,5 +148,6 @@ LAB = BoardLab(
     title="Five designs, one disaster",
     caption="The shop takes two orders an hour, until a zone is destroyed at 15:00.",
     instructions="Each symbol is an order. Choose a disaster, and drag it in time.",
+    design="All, as printed",
     challenges=CHALLENGES,
 )

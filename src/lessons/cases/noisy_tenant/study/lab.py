@@ -137,5 +137,6 @@ LAB = BoardLab(
     title="Five designs, one noisy tenant",
     caption="Alice floods a service that she shares with 39 other tenants.",
     instructions="Drag Alice, change what she sends, or click a design's name.",
+    design="All, as printed",
     challenges=CHALLENGES,
 )

@@ -126,5 +126,6 @@ LAB = BoardLab(
     caption="Alice revokes Bob's access at 4 s, and writes a new post at 6 s.",
     instructions="Choose a fault, or drag the post. Each symbol is a page view, and "
     "Bob's access is revoked in the shaded time.",
+    design="All, as printed",
     challenges=CHALLENGES,
 )

@@ -139,5 +139,6 @@ LAB = BoardLab(
     caption="Traffic grows tenfold in a minute, and stays there until minute 8.",
     instructions="Drag the end of the surge. Heights are users per second, and costs "
     "are server-hours per day.",
+    design="All, as printed",
     challenges=CHALLENGES,
 )

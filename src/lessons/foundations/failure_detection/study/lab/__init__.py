@@ -111,6 +111,7 @@ LAB = BoardLab(
     instructions="Drag n3's “resume” or “crash”. The switches cut its links, and "
     "the sliders tune the detector.",
     opening=[("resume", [5.5])],
+    design="Correct",
     challenges=CHALLENGES,
     asks={
         "resume": TIME,

@@ -93,6 +93,7 @@ LAB = BoardLab(
     instructions="Drag the key up or down. Click a peer to crash it, or to search "
     "from there. Ticked peers have the song.",
     opening=[("crash", ["fay"])],
+    design="Correct",
     challenges=CHALLENGES,
     asks={
         "move": {"identifier": Number(-0.5, SLOTS - 0.5, 0.5)},
