@@ -136,7 +136,6 @@ class SimulationRun(Run):
 
     @property
     def ending(self) -> str:
-        """The reason why the run cannot continue, or "" if it can."""
         if self.error:
             return f"The code does not handle this {type(self.error).__name__}."
         if len(self.events) >= MAX_EVENTS or self.now >= MAX_TIME:
@@ -275,8 +274,7 @@ class SimulationRun(Run):
             is_notable = narration.importance >= Importance.NORMAL
             if is_notable and event.time >= self.handover:
                 self.marks.setdefault(event.time, narration.tone)
-                if narration.tone == "failed" or not self.moment.violation:
-                    self._latest = narration
+                self._latest = narration
             is_new = not self.narrated or self.narrated[-1][1] != narration
             is_told = narration.importance or self.line.current is narration
             if narration.code and is_new and is_told:
@@ -294,8 +292,7 @@ class SimulationRun(Run):
         if violation is not self.moment.violation:
             return
         text = f"{violation.invariant} is violated: {violation.reason.rstrip('.')}."
-        self._latest = Narration(text, "failed", Importance.MAJOR)
-        self.line.show(self._latest)
+        self.line.show(Narration(text, "failed", Importance.MAJOR))
         if self.is_live:
             self.waiting = self.at_violation = True
 
@@ -334,10 +331,20 @@ class SimulationRun(Run):
             advice = "The run is over: press Undo or Start again"
             raise InvalidLabRequest(f"{self.ending} {advice}")
 
+    def _require_listening(self, name: str) -> None:
+        """Refuse a request that would vanish or wait. A replay may still have one."""
+        node = self.sim.state[name]
+        who = name.title() if name in self.world.clients else name
+        reason = "first, because a node takes no requests while it is"
+        require_valid(node.up, f"restart {who} {reason} down")
+        require_valid(not node.paused, f"resume {who} {reason} paused")
+
     def act(self, command: Mapping[str, Any], drag: object = None) -> None:
         self._require_running()
         action = next_action(command, self.now, len(self.sim.actions))
         self.lab.check(self.sim, [action])
+        if action.name == "ask":
+            self._require_listening(action.args["client"])
         before = replace(self._start, actions=tuple(self.sim.actions), until=self.now)
         self.sim.replan([action])
         self.line.make_way()

@@ -29,12 +29,14 @@ class InvariantCheck:
         misses: Its queries that have ever found nothing.
         excuse: Its own reason for having checked nothing so far, "" once it has checked
             something, or None before the first call.
+        reason: How it was violated, or "" while it holds.
     """
 
     rule: InvariantInfo
     predicate: Predicate
     misses: set[Query] = field(default_factory=set)
     excuse: str | None = None
+    reason: str = ""
 
     def info(self, kinds: Collection[type[Node]]) -> InvariantInfo:
         """Describe the invariant, and whether it saw anything among these nodes."""

@@ -91,13 +91,12 @@ class TreeBoard(Board):
         return [Button("Repair", ask("repair"), kind="primary"), *restarts]
 
     def invariants(self) -> list[InvariantStatus]:
-        return [
-            InvariantStatus.of(
-                TreeMatchesStore, not TreeMatchesStore(self.pair.sim.state)
-            )
-        ]
+        reason = TreeMatchesStore(self.pair.sim.state) or ""
+        return [InvariantStatus.of(TreeMatchesStore, not reason, reason)]
 
     def draw(self, stage: Stage) -> Picture:
         sketch = TreePicture(self.pair, stage).draw()
-        tone = "failed" if self.violates() else "new"
-        return self.picture(sketch, self.summary, tone)
+        (tree,) = self.invariants()
+        if tree.holds:
+            return self.picture(sketch, self.summary)
+        return self.picture(sketch, f"{self.summary} Now {tree.reason}.", "failed")

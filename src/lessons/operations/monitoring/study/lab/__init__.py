@@ -125,7 +125,7 @@ class AlertBoard(Board):
         ]
 
     def _summary(self) -> str:
-        if self.moved_crash and self.crash < SECONDS:
+        if (self.moved_crash or self.violates()) and self.crash < SECONDS:
             text = f"Host b crashes in minute {self.crash // 60}."
             if self.pages["b"]:
                 return (

@@ -103,6 +103,8 @@ class SamplingBoard(Board):
             f"ignoring the ID.",
         }[self.sampling]
         found = sum(self.blamed(request) == "db" for request in self.failing)
+        if self.violates():
+            rule += " Traces have gaps."
         return f"{rule} Failures traced to db: {found} of {len(self.failing)}."
 
     def draw(self, stage: Stage) -> Picture:

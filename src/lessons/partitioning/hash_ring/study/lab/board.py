@@ -207,10 +207,14 @@ class RingBoard(Board):
         placed = self.change.before if self.change.failed else self.cluster
         are_distinct = all(len(set(nodes)) == len(nodes) for nodes in placed.holders)
         are_spread = placed.spans_zones
+        moved = "keys move between nodes that have not changed"
+        shared = "some keys have two replicas in one"
+        lost = len(self.change.lost)
+        loss = f". No running node has the data of {_counted(lost, 'key')}" * bool(lost)
         return [
-            InvariantStatus.of(monotone, is_monotone),
-            InvariantStatus.of(distinct_replicas, are_distinct),
-            InvariantStatus.of(zone_diverse, are_spread),
+            InvariantStatus.of(monotone, is_monotone, moved),
+            InvariantStatus.of(distinct_replicas, are_distinct, f"{shared} node{loss}"),
+            InvariantStatus.of(zone_diverse, are_spread, f"{shared} zone{loss}"),
         ]
 
     def draw(self, stage: Stage) -> Picture:

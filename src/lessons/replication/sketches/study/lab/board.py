@@ -85,6 +85,8 @@ class SketchBoard(Board):
             self.caption = (
                 f"{server} {verdict} {name.title()}, so the sum is {after[0]}."
             )
+            if self.violates():
+                self.caption += f" The true count is {len(self.visits)}."
             return
         cells = self.cells_of(name)
         changes = [

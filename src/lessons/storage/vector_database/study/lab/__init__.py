@@ -147,7 +147,7 @@ class VectorBoard(Board):
             f"computing {self.index.computations} distances."
         )
         if len(self.found) < len(self.truth):
-            return f"{text} Hollow nodes cannot be results, but they filled the beam."
+            return f"{text} Results are missing, because hollow nodes filled the beam."
         if self.missed:
             return f"{text} No node in the beam of {self.ef} leads to a square."
         if len(self.live) < len(self.index.vectors):
@@ -181,11 +181,12 @@ class VectorBoard(Board):
                 f"bold {tone}",
             )
         summary = self._summary()
+        tone = "pending" if self.missed else "new"
         return Picture(
             sketch,
             f"A search at {self.query}. {summary}",
             summary,
-            "pending" if self.missed else "new",
+            "failed" if self.violates() else tone,
         )
 
     def _draw_edges(self, sketch: Sketch, layer: int, area: Rect) -> None:
