@@ -44,6 +44,11 @@ class LabUser(User):
         """The server that answers our reads."""
         return self.current.servers[0]
 
+    @property
+    def is_busy(self) -> bool:
+        """Whether a recipe is still running."""
+        return self.task is not None and not self.task.done
+
     def run_recipe(self, recipe: Callable[[], Awaitable[None]]) -> None:
         """Start a recipe, unless the session is still busy with another."""
 
@@ -56,7 +61,7 @@ class LabUser(User):
                 self.reset()
                 self.note("gives up the session, because n1 has not answered in time")
 
-        if self.task and not self.task.done:
+        if self.is_busy:
             self.note("is still in a recipe, and a session runs only one at a time")
         else:
             self.task = self.spawn(run())
@@ -70,7 +75,8 @@ class LabUser(User):
 
     async def ask_start(self) -> None:
         """Read the configuration."""
-        self.settings = None
+        if not self.is_busy:
+            self.settings = None
         self.run_recipe(super().ask_start)
 
     async def ask_publish(self, value: int = 2) -> None:
@@ -86,6 +92,10 @@ class LabUser(User):
         self.charged_by = ()
         for name in CLIENTS:
             self.send(name, PlaceOrder(self.ordered))
+        placed = self.ordered
+        await self.sleep(0.05)  # Longer than a round trip.
+        if placed == self.ordered and not self.charged_by:
+            self.note("is not charged, because no leader has answered the order")
 
     def on_place_order(self, sender: str, order: PlaceOrder) -> None:
         """Charge the customer, if we lead."""
@@ -102,6 +112,8 @@ class LabUser(User):
         if self.task:
             self.task.cancel()
         session = self.current
+        if not session.id:
+            self.note("has no session to close")
         self.reset()
         await session.close()
 

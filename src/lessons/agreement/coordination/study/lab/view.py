@@ -21,7 +21,6 @@ from lessons.lab import (
     ask,
     do,
     process_menu,
-    say,
 )
 from lessons.minimal.coordination import READY, Read, Response, Updates
 from lessons.trace import Changed, Faulted, Noted, Sent, TraceEvent
@@ -34,11 +33,11 @@ SETTINGS = ("/config/a", "/config/b", READY)
 RECIPES = {"/election": "lead", "/config": "start"}
 ORDER = ask("order", client="dave")
 REQUESTS = {
-    "order": f"places an order, for which whoever leads charges £{PRICE}",
+    "order": f"sends an order for £{PRICE} to every client, to reach whoever leads",
     "lead": "asks for an ephemeral sequential znode under /election",
-    "start": "checks that ready exists, and then reads a and b",
-    "publish": "deletes ready, sets a and b, and creates ready again",
-    "close": "closes the session, which deletes its ephemeral znodes at once",
+    "start": "asks whether ready exists, before reading a and b",
+    "publish": "begins an update, which must delete ready before it sets a and b",
+    "close": "gives up the session, and sends n1 a request to close it",
 }
 # The vertical positions of the picture's rows, in pixels.
 SERVERS_Y, ROOT_Y, PARENTS_Y, ZNODES_Y, CLIENTS_Y = 32, 120, 166, 230, 336
@@ -51,6 +50,7 @@ class TreeView(SimulationView):
         published: The value of the last complete update.
         stale_read: Whether a read missed an update that was complete when it began.
         owners: The client of each session.
+        blocked: The clients whose latest read has found no ready.
     """
 
     def __init__(self, run: SimulationRun) -> None:
@@ -59,6 +59,7 @@ class TreeView(SimulationView):
         self.updates = 0
         self.stale_read = False
         self.owners: dict[int, str] = {}
+        self.blocked: set[str] = set()
         self.published_at_start: dict[str, str] = {}
 
     @property
@@ -83,6 +84,8 @@ class TreeView(SimulationView):
                 return self._fault(event)
             case Noted(text=text):
                 return Narration(f"{event.node.title()} {text}.", "pending")
+            case Sent(message=Read() as read):
+                return self._read(event.node, event.to, read)
             case Changed(node="n1", before={"grown": before}):
                 return self._write({path: owner for path, _, owner in before.nodes})
             case Changed() if event.node in CLIENTS and event.before:
@@ -105,6 +108,25 @@ class TreeView(SimulationView):
                 return self.tell(event, "pending", Importance.NORMAL)
         return Narration(text, "failed")
 
+    def _read(self, client: str, server: str, read: Read) -> Narration | None:
+        is_polling = read.command.operation == "poll" and READY in read.watches
+        if not is_polling or self.moment[client].settings:
+            self.blocked.discard(client)
+        elif client not in self.blocked:
+            self.blocked.add(client)
+            self.run.is_stale = True
+            text = f"{client.title()} finds no ready at {server}, and waits for it, "
+            return Narration(f"{text}because a and b may not match.", "pending")
+        return None
+
+    def _committed(self, text: str) -> Narration:
+        """Report the result of a write, and say so if only the leader has it."""
+        for name in ("n2", "n3"):
+            if self.moment[name].liveness == "up" and self.moment.connected("n1", name):
+                return Narration(text, "ok")
+        caveat = "Unlike ZooKeeper, n1 commits to its own disk, without a majority."
+        return Narration(f"{text} {caveat}", "pending")
+
     def _write(self, before: dict[str, int]) -> Narration | None:
         znodes = self.znodes
         zxid = self.moment["n1"].grown.revision
@@ -112,7 +134,7 @@ class TreeView(SimulationView):
             self.published, _ = znodes.get("/config/a", ("", 0))
             self.updates += 1
             text = f"ready is back at zxid {zxid}, so {self.published} is published."
-            return Narration(text, "ok")
+            return self._committed(text)
         for path, owner in before.items():
             if owner and path not in znodes:
                 name = self.owners.get(owner, "a client").title()
@@ -132,7 +154,7 @@ class TreeView(SimulationView):
                 return Narration(f"{name} starts to lead as well.", "failed")
             case {"leads": int(epoch)}:
                 text = f"{name} has no predecessor, and leads in epoch {epoch}"
-                return Narration(f"{text}: the zxid that created the znode.", "ok")
+                return self._committed(f"{text}: the zxid that created the znode.")
             case {"leads": None} if client.session_id:
                 text = f"{name} stops leading, because no heartbeat was confirmed"
                 return Narration(f"{text} for 0.9 s.", "pending")
@@ -178,12 +200,9 @@ class TreeView(SimulationView):
 
     def controls(self) -> list[Button | Slider]:
         publish = ask("publish", self.updates + 1, client="dave")
-        order = ORDER
-        if self.moment["dave"].liveness != "up":
-            publish = order = say("Dave is not running. Click him first.")
         return [
             Button("Publish", publish, kind="primary"),
-            Button("Order", order),
+            Button("Order", ORDER),
             Button("Heal", do("heal")),
             self.speed_slider(),
         ]
@@ -201,6 +220,7 @@ class TreePicture(Sketch):
         self.moment = view.moment
         self.size = 12 if stage.narrow else 15
         self.anchors: dict[str, Point] = {}
+        self.watch_labels: list[float] = []
         for name, share in (("n2", 0.14), ("n1", 0.5), ("n3", 0.86)):
             self._server(self.moment[name], share * self.width)
         self.rect("tree", Rect(2, 102, self.width - 4, 160), "band", 12)
@@ -330,9 +350,15 @@ class TreePicture(Sketch):
                 self.line(
                     key, (x, CLIENTS_Y - 28), (end_x, end_y), "line dashed pending"
                 )
-                self.layer = 1
-                self.pill(f"{key} label", (x + end_x) / 2, 281, "watch", "pending")
-                self.layer = 0
+                self._label_watch(key, (x + end_x) / 2)
+
+    def _label_watch(self, key: str, x: float) -> None:
+        """Label a watch, unless its line passes beside another's label."""
+        if all(abs(x - other) > 56 for other in self.watch_labels):
+            self.watch_labels.append(x)
+            self.layer = 1
+            self.pill(f"{key} label", x, 281, "watch", "pending")
+            self.layer = 0
 
     def _status(self, client: NodeState) -> tuple[str, str]:
         if client.liveness != "up":
@@ -341,6 +367,7 @@ class TreePicture(Sketch):
             return "leads", "failed" if len(self.view.leaders) > 1 else "ok"
         if not self.moment.connected(client.name, "n1"):
             return "cut off", "failed"
-        if set(client.watching) - {READY}:
+        is_blocked = client.name in self.view.blocked and READY in client.watching
+        if is_blocked or set(client.watching) - {READY}:
             return "waits", "pending"
         return "idle" if client.session_id else "no session", "muted"
