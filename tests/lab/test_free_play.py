@@ -39,6 +39,50 @@ TOLD: dict[str, tuple[list[Any], str]] = {
     "replication/consistency_models": ([setting("design", CORRECT)], "token"),
     "storage/distributed_sql": ([ask("statement", "owner")], "abort"),
 }
+#: The same, for further results, which must be told in whatever order they arose.
+NO_READY = [
+    *(ask("publish", 2, client="dave"), 1, do("crash", node="dave"), 6),
+    *(ask("start", client="carol"), 5),
+]
+CUTS = [do("cut", sender="n1", to=name) for name in ("n2", "n3")]
+NO_LEASE = [setting("design", "no lease"), setting("lease", 6)]
+CRASHES = [ask("worker", name, "crashed") for name in ("w1", "w2", "w3")]
+BROKEN = [ask("toggle", f"s{n}") for n in "1234"]
+CLICKS = [(2, 1500), (1, 2600), (1, 500), (1, 500)]
+LATE = [step for it in CLICKS for step in (ask("click", *it, client="phones"), 4)]
+ALSO_TOLD: list[tuple[str, list[Any], str]] = [
+    (
+        "agreement/byzantine",
+        [ask("support", "pay Bob", "r3"), setting("liars", 2)],
+        "twice",
+    ),
+    ("agreement/coordination", NO_READY, "waits"),
+    (
+        "agreement/coordination",
+        [do("cut", sender="dave", to="alice"), ask("order", client="dave"), 2],
+        "not charged",
+    ),
+    (
+        "agreement/coordination",
+        [*CUTS, ask("publish", 2, client="dave"), 6],
+        "majority",
+    ),
+    ("agreement/multi_region", [*NO_LEASE, ask("move", "heal", 8)], "West"),
+    (
+        "agreement/multi_region",
+        [setting("sync_replicas", 2), setting("lease", 2)],
+        "4 failovers",
+    ),
+    (
+        "dataflow/stream_processing",
+        [*LATE, ask("roll_back", client="sink"), 10],
+        "5, not 3",
+    ),
+    ("operations/deployment", [ask("stop", "n1")], "CapacityMaintained"),
+    ("operations/gateway", [*BROKEN, ask("faulty_page")], "server"),
+    ("operations/gateway", [*BROKEN[:2], ask("faulty_page")], "server"),
+    ("storage/analytics_engine", [*CRASHES, ask("after", 3)], "No worker"),
+]
 #: The same, for a label that must appear in the picture.
 DRAWN: dict[str, tuple[list[Command], str]] = {
     "agreement/locks": ([ask("rate", 0.9)], "her deadline"),
@@ -59,9 +103,12 @@ def labels(display: dict[str, Any]) -> list[str]:
     return [shape[5] for shape in display["primitives"].values() if shape[0] == "t"]
 
 
-@pytest.mark.parametrize("lab", TOLD)
-def test_the_sentence_includes_the_main_result(lab: str) -> None:
-    steps, fact = TOLD[lab]
+@pytest.mark.parametrize(
+    ("lab", "steps", "fact"), [*((lab, *it) for lab, it in TOLD.items()), *ALSO_TOLD]
+)
+def test_the_sentence_includes_the_main_result(
+    lab: str, steps: list[Any], fact: str
+) -> None:
     assert fact in play(Session(find(lab)), *steps)["story"]["text"]
 
 
@@ -69,6 +116,23 @@ def test_the_sentence_includes_the_main_result(lab: str) -> None:
 def test_the_picture_includes_the_main_result(lab: str) -> None:
     steps, label = DRAWN[lab]
     assert any(it.startswith(label) for it in labels(play(Session(find(lab)), *steps)))
+
+
+def test_a_reader_who_finds_no_ready_is_drawn_as_waiting() -> None:
+    display = play(Session(find("agreement/coordination")), *NO_READY)
+    assert "Carol: waits" in display["alt"]
+
+
+def test_correct_always_selects_settings_that_are_safe() -> None:
+    session = Session(find("operations/autoscaling"))
+    for design in (CORRECT, "ratio formula"):
+        designs = play(session, setting("design", design), setting("window", 0))[
+            "designs"
+        ]
+        assert designs["options"][designs["selected"]]["tone"] == "pending"
+        (correct,) = (each for each in designs["options"] if each["tone"] == "ok")
+        play(session, do("design", parameters=correct["parameters"]))
+        assert session.run.parameters["window"]
 
 
 def test_a_write_clears_the_replies_to_the_last_read() -> None:

@@ -62,7 +62,7 @@ def test_the_faulty_sensor_solves_no_other_challenge(number: int, packet: int) -
     ("design", "cuts", "phrase"),
     [
         ("QoS 0", [2], "never retransmits"),
-        ("QoS 0", [2], "no packet 2"),
+        ("QoS 0", [2], "PUBLISH arrives"),
         ("QoS 1", [1], "for the first time"),
         ("QoS 1", [1, 2], "PUBLISH is lost again"),
         ("QoS 1", [2, 4], "copy 3"),

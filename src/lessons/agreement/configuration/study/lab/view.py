@@ -195,6 +195,8 @@ class FleetPicture(Sketch):
             text = f"✕ Out of memory: {len(view.crashing)} of {len(PROXIES)} proxies"
             self.text("outage", self.width / 2, 453, text, "bold failed")
             self.phrases.append(text)
+        elif self.narrow and any(self.moment[name].crashes for name in PROXIES):
+            self.text("key", self.width / 2, 453, "✕ counts a proxy's crashes", "muted")
 
     def _draft(self) -> None:
         draft = self.moment["alice"].draft
@@ -252,8 +254,8 @@ class FleetPicture(Sketch):
         tile = Sketch(width, 48)
         tile.rect("tile", Rect(0, 0, width, 48), f"chip {tone}")
         title = name
-        if not self.narrow and proxy.crashes:
-            title += f", crashes: {proxy.crashes}"
+        if count := proxy.crashes:
+            title += f"✕{count}" if self.narrow else f", crashes: {count}"
         tile.text("name", width / 2, 12, title, "bold")
         tile.text("status", width / 2, 28, status)
         used = min(1, proxy.running.value / ROOM)

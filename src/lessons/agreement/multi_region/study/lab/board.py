@@ -123,12 +123,21 @@ class FailoverBoard(Board):
         ]
 
     def _explain(self) -> tuple[str, str]:
+        epochs = {each for row in self.roles.values() for each in row if each}
+        failovers = len(epochs) - 1
+        gap = self.seconds_with(0)
         if overlap := self.seconds_with(2):
             text = (
                 f"Nothing stops East, so there are two primaries for {overlap:.1f} s."
             )
-        elif gap := self.seconds_with(0):
+        elif failovers > 1:
+            text = f"No primary can renew its lease, so there are {failovers} "
+            text += f"failovers, and {gap:.1f} s without a leader."
+        elif gap:
             text = f"East cannot renew its lease, and no region leads for {gap:.1f} s."
+        elif failovers:
+            successor = max(self.roles, key=lambda name: self.roles[name][-1])
+            text = f"{successor.title()} takes over just as the partition heals."
         else:
             text = "East remains the primary, because the partition heals in time."
         if self.violates("AcknowledgedWritesSurvive"):

@@ -48,6 +48,9 @@ class RingPicture:
             self._link(rank)
         text = f"One machine gets {equation(self.ring.expected.weights)}"
         self.sketch.text("expected", self.sketch.width / 2, 106, text, "muted")
+        for row, line in enumerate(("sum a, sum b:", "gradients for", "y = a + bx")):
+            x = self.boxes[0].x - 52
+            self.sketch.text(f"key {row}", x, 160 + 16 * row, line, "muted", 12)
         return self.sketch
 
     def _rows(self) -> None:

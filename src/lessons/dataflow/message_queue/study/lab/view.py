@@ -161,7 +161,9 @@ class LogView(SimulationView):
         if lost := before[end:]:
             self.truncated = True
             text = f"{broker.name} truncates its log at offset {end}, and deletes "
-            text += f"{lost[0].value} of epoch {lost[0].epoch}, to follow its leader."
+            values = ", ".join(each.value for each in lost)
+            epochs = " and ".join(dict.fromkeys(f"epoch {it.epoch}" for it in lost))
+            text += f"{values} of {epochs}, to follow its leader."
             return Narration(text, "failed", Importance.MAJOR)
         if broker.leading and "high_watermark" in event.after:
             text = f"{broker.name} raises the high watermark to {broker.high_watermark}"
@@ -196,9 +198,7 @@ class LogView(SimulationView):
     def send_button(self) -> Button:
         """Return the button that writes the next letter."""
         count = self.begun
-        if self.moment["alice"].liveness != "up":
-            command = say("Alice is not running. Click her first.")
-        elif count >= len(ascii_uppercase):
+        if count >= len(ascii_uppercase):
             command = say("Alice has run out of letters. Press Start again.")
         else:
             command = send(ascii_uppercase[count])

@@ -64,10 +64,12 @@ class JobView(SimulationView):
 
     Attributes:
         clicks: The event times in each source's partition.
+        fired: The latest count with which each window has fired, by its start.
     """
 
     def __init__(self, run: SimulationRun) -> None:
         super().__init__(run)
+        self.fired: dict[int, int] = {}
         self.clicks: dict[str, list[int]] = {name: [] for name in SOURCES}
 
     def has_output(self, kind: type) -> bool:
@@ -134,6 +136,12 @@ class JobView(SimulationView):
                     f"Barrier {number} tells the sources to save their offsets."
                 )
             case "c1", Count(start=start, count=count):
+                earlier = self.fired.get(start, count)
+                self.fired[start] = count
+                if earlier < count <= self.clicks_in(start):
+                    text = f"The window {span(start)} now counts {count}, not {earlier}"
+                    text += ", because fewer clicks were late in the replay."
+                    return Narration(text, "pending", Importance.MAJOR)
                 text = f"Both watermarks have reached {seconds(start + WINDOW)}, so "
                 text += f"the window {span(start)} fires with a count of {count}."
                 return Narration(text, "ok")

@@ -55,6 +55,7 @@ class LoadBoard(Board):
     ) -> None:
         self.design = design
         self.window = window
+        self.unsafe_setting = "" if window else "no window"
         self.loads = [2] * len(PHASES)
         self.target = 50
         self.interval = 15

@@ -112,8 +112,8 @@ LAB = BoardLab(
     title="Deliver one invoice, despite crashes and stalls.",
     caption="w1 has stalled with Alice's invoice, and its lease is running out.",
     opening=[("claim", ["w1"]), ("stall", ["w1"]), ("wait", [1])],
-    instructions="Drag the task to a worker, from there to the inbox, and then back "
-    "to the queue. Or click it.",
+    instructions="Wait until the task is ready. Drag it to a worker, from there to "
+    "the inbox, and back to the queue. Or click it.",
     challenges=CHALLENGES,
     parameters={
         "design": Choice(DESIGNS),

@@ -28,6 +28,12 @@ from lessons.viz.draw.geometry import Rect
 Name = Literal["n1", "n2", "n3", "n4"]
 HOSTS = ("n1", "n2", "n3", "n4")
 TONES = {"v1": "c0", "v2": "c3", "broken": "failed", "free": "muted"}
+CHANGES = {
+    "starting": "is loading, so it gets no traffic yet",
+    "ready": "has registered, so it gets traffic",
+    "draining": "deregisters, but finishes its requests",
+    "stopped": "has stopped, so it is free",
+}
 HANDOVER, STEP = BOOT + 0.05, 0.15  # Seconds.
 HISTORY = 24  # Steps in the timeline.
 
@@ -103,27 +109,25 @@ class FleetBoard(SteppedBoard):
     def _play(
         self, steps: int, otherwise: str = "The ready instances keep serving Bob."
     ) -> None:
-        reasons = {
-            "starting": "is loading, so it gets no traffic yet",
-            "ready": "has registered, so it gets traffic",
-            "draining": "deregisters, but finishes its requests",
-            "stopped": "has stopped, so it is free",
-        }
         before = self.runs
         lost = self.lost
+        known = self.invariants()
         for _ in range(steps):
             self.advance(STEP)
             self.timeline.append(self.runs)
         changes = [
-            f"{host} {reasons[self.sim.state[host].state]}."
+            f"{host} {CHANGES[self.sim.state[host].state]}."
             for host, old, new in zip(HOSTS, before, self.runs, strict=True)
             if old != new
         ]
+        broken = [it for it in self.invariants() if not it.holds and it not in known]
+        harm = f"{broken[0].name} is violated: {broken[0].reason}." if broken else ""
         if self.lost > lost:
-            failures = f"{self.lost - lost} of Bob's requests did not reach "
-            self.tell(" ".join([*changes, f"{failures}a working instance."]), "failed")
-        else:
-            self.tell(" ".join(changes) or otherwise)
+            harm = f"{self.lost - lost} of Bob's requests reached no working instance."
+        if len(changes) > 2:  # A phone has room for three short sentences.
+            changes[1:] = [f"{len(changes) - 1} more hosts have changed."]
+        text = " ".join([harm, *changes]).strip()
+        self.tell(text or otherwise, "failed" if harm else "new")
 
     def controls(self) -> list[Button | Slider]:
         passes = [

@@ -77,9 +77,7 @@ class LinkBoard(Board):
         """Lose or restore the packet with this number, and forget any later losses."""
         self.refusal = ""
         if packet > len(self.packets):
-            # A click may be replayed on a design with fewer packets.
-            self.refusal = f"There is no packet {packet} to lose. {self._summary()}"
-            return
+            return  # A click may be replayed on a design with fewer packets.
         time = self.packets[packet - 1].time
         earlier = [cut for cut in self.cuts if cut < time]
         if len(earlier) == MAX_CUTS:
@@ -197,7 +195,7 @@ class LinkBoard(Board):
             sketch,
             ". ".join([*sketch.phrases, result]),
             self.refusal or self._summary(),
-            tone,
+            "pending" if self.refusal else tone,
         )
 
     def _draw_packet(

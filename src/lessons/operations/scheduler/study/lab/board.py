@@ -94,8 +94,16 @@ class ClusterBoard(Board):
         scheduler.preferred = (task.id, target)
         verdicts = [self._verdict(task, worker) for worker in WORKERS]
         cause = f"For {task.id}, {' and '.join(verdicts)}."
-        if not scheduler.place(task, WORKERS):
+        chosen = scheduler.place(task, WORKERS)
+        shares = [self._share_with(task, worker) for worker in WORKERS]
+        has_choice = all(scheduler.feasible(task, worker) for worker in WORKERS)
+        if not chosen:
             cause = f"Neither worker has room for {task.id}."
+        elif has_choice and target == "scheduler" and min(shares) < max(shares):
+            if self._share_with(task, chosen) == max(shares):
+                cause += " The fuller one wins, to keep room for a large task."
+            else:
+                cause += " The emptier one wins, to spread the load."
         scheduler.on_task(task.owner, task)
         self._schedule(cause)
 
@@ -104,9 +112,12 @@ class ClusterBoard(Board):
             return f"{worker} has no room"
         if self.scheduler.preferred == (task.id, worker):
             return f"you prefer {worker}"
+        return f"{worker} would be {self._share_with(task, worker):.0%} full"
+
+    def _share_with(self, task: Task, worker: str) -> float:
         # Not the score, whose meaning depends on the design and the reader's edits.
         used = total(each.demand for each in [*self.scheduler.tasks_on(worker), task])
-        return f"{worker} would be {fmean(used.values()) / SIZE:.0%} full"
+        return fmean(used.values()) / SIZE
 
     def ask_finish(self, task: str) -> None:
         """Let a running task finish."""

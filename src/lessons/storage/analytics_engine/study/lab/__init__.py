@@ -58,6 +58,8 @@ NAIVE = "accepts duplicates"
 class ScanBoard(Board):
     """Counts the flights in a range of months again after each change."""
 
+    explains_state = True
+
     def __init__(self, seed: int = 1, *, design: type = Coordinator) -> None:
         self.design = design
         self.low = 2
@@ -94,7 +96,9 @@ class ScanBoard(Board):
             f"{overlap} {self.read} of the 6 zone maps, so the scan decodes "
             f"{self.read * GROUP_SIZE} rows to find {self.expected}."
         )
-        if self.is_wrong:
+        if self.count is None:
+            self.caption = "No worker is left, so the query never finishes."
+        elif self.is_wrong:
             self.caption = (
                 "The coordinator merges both outputs of a repeated task, so it reports "
                 f"{self.count} flights instead of {self.expected}."
@@ -127,9 +131,7 @@ class ScanBoard(Board):
         self.health[worker] = health
         self._run()
         outputs = sum(map(len, self.outputs.values()))
-        if self.count is None:
-            self.caption = "No worker is left, so the query never finishes."
-        elif not self.is_wrong:
+        if self.count == self.expected:
             self.caption = (
                 "Tasks that time out go to the next worker. The 3 scan tasks produce "
                 f"{outputs} outputs, and the coordinator counts each flight once."

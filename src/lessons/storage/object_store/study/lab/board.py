@@ -91,7 +91,7 @@ class FragmentBoard(Board):
         intact = self.intact(self.record)
         self.usable = [name for name in intact if name not in self.down]
         self.is_lost = len(intact) < K
-        self.caption = f"{event} Bob has {len(self.usable)} fragments, and needs {K}."
+        self.caption = f"{event} Bob needs {K} fragments, and has {len(self.usable)}."
 
     def ask_corrupt(self, disk: DiskName = "d1") -> None:
         """Change the first byte of a disk's fragment of the committed report."""

@@ -93,14 +93,17 @@ class SegmentBoard(Board):
         ):
             self.caption = "The picture is full. Merge two segments first."
             return
-        ids = ", ".join(map(str, self.writer.buffer))
+        ids = [str(each) for each in sorted(self.writer.buffer)]
         self.writer.refresh()
         self._number_segments()
         self.refreshed = dict(self.written)
         self.caption = "The buffer is empty, so the refresh changes nothing."
         if ids:
+            changes = f"change to Doc {ids[0]}"
+            if len(ids) > 1:
+                changes = f"changes to Docs {', '.join(ids[:-1])} and {ids[-1]}"
             self.caption = (
-                f"Searches now see the change to Doc {ids}. Every score uses the new "
+                f"Searches now see the {changes}. Every score uses the new "
                 "collection statistics."
             )
 

@@ -2,6 +2,7 @@
 
 from __future__ import annotations
 
+from decimal import Decimal
 from math import isclose, isfinite
 
 from lessons.lab import (
@@ -134,7 +135,8 @@ class ChunkBoard(Board):
         if dod := self.dods[self.selected]:
             size = len(self.time_bits[self.selected])
             timing = f"The interval changes by {dod:,} ms, which takes {size} bits."
-        return f"The value {self.values[self.selected]} {reason}. {timing}"
+        value = Decimal(str(self.values[self.selected]))
+        return f"The value {value:f} {reason}. {timing}"
 
     def draw(self, stage: Stage) -> Picture:
         sketch = Sketch(stage.width, stage.height)
