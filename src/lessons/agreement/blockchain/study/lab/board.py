@@ -117,7 +117,8 @@ class ChainBoard(Board):
             self.tell(f"{self.caption} His payment is gone.", "failed")
 
     def invariants(self) -> list[InvariantStatus]:
-        return [InvariantStatus.of(check, not check(self.tree)) for check in INVARIANTS]
+        reasons = {check: check(self.tree) or "" for check in INVARIANTS}
+        return [InvariantStatus.of(it, not why, why) for it, why in reasons.items()]
 
     def controls(self) -> list[Button | Slider]:
         return []
