@@ -24,12 +24,13 @@ from tests.effort import FURTHER, LONG
 from tests.lab.labs import COUNTERS
 from tests.lab.playing import play, visible_commands, wait, wander
 
+CAPSTONE = "capstone/user_service"
 QUICK = ("agreement/replicated_kv", "dataflow/stream_processing")
 
 
 def cases(names: list[str]) -> list[Any]:
     marks: dict[str, Any] = dict.fromkeys(QUICK, ())
-    marks["capstone/user_service"] = FURTHER
+    marks[CAPSTONE] = FURTHER
     return [pytest.param(n, marks=marks.get(n, pytest.mark.extended)) for n in names]
 
 
@@ -80,7 +81,9 @@ def switches(name: str, seed: int) -> Iterator[tuple[Session, str, set[str]]]:
 
 
 def has_designs(name: str) -> bool:
-    return any(isinstance(each, Choice) for each in find(name).parameters.values())
+    fields = find(name).parameters.values()
+    # The capstone's lab lists no invariants, and its replays are slow.
+    return name != CAPSTONE and any(isinstance(each, Choice) for each in fields)
 
 
 @pytest.mark.parametrize("name", cases(list(filter(has_designs, chapters()))))
