@@ -438,9 +438,12 @@ def test_the_page_opens_at_the_violation(folder: Path, page: Page) -> None:
     page.locator("iframe").evaluate("(it, html) => (it.srcdoc = html)", html)
     still = page.frame_locator("iframe").locator("main").inner_text()
     assert "Trust HTML" in still and "notebook" not in still
-    page.goto((folder / "failure.html").as_uri())
-    assert "Trust HTML" not in page.locator("main").inner_text()
-    player = page.locator("figure[data-lesson-state=playing]")
+    blob = "URL.createObjectURL(new Blob([html], {type: 'text/html'}))"
+    page.set_content('<iframe sandbox="allow-scripts" width="1200"></iframe>')
+    page.locator("iframe").evaluate(f"(it, html) => (it.src = {blob})", html)
+    trusted = page.frame_locator("iframe")
+    assert "Trust HTML" not in trusted.locator("main").inner_text()
+    player = trusted.locator("figure[data-lesson-state=playing]")
     assert "DurableVote" in player.inner_text()
     # The picture shows the second vote only at the end of the run.
     player.locator("svg").get_by_text("term 2, voted for n2").first.wait_for()

@@ -122,9 +122,8 @@ def page(
     player = failure_player(failure, project)
     if player is None:
         return None
-    last_step = len(failure.trace or ()) + 1  # The violation follows the events.
     text = report(failure, stage, secret_seed)
-    return _document(project.heading(stage), text, player, f"#failure:0:{last_step}")
+    return _document(project.heading(stage), text, player)
 
 
 def passing_page(project: Project, stage: int, solution: ModuleType, seed: int) -> str:
@@ -134,7 +133,7 @@ def passing_page(project: Project, stage: int, solution: ModuleType, seed: int) 
         f"This run passed. For another: lessons project check --stage {stage} "
         f"--seed {seed + 1} --watch"
     )
-    return _document(project.heading(stage), text, player, "#")
+    return _document(project.heading(stage), text, player)
 
 
 def failure_player(failure: Failure, project: Project) -> Player | None:
@@ -177,11 +176,12 @@ def _player(
         title=f"The {label}",
         caption=caption,
         layout=[*scenes, *panels],
+        at_end=trace.violation is not None,
     )
 
 
-def _document(title: str, text: str, player: Player, fragment: str) -> str:
-    """Return a page whose player starts at the step that ``fragment`` names."""
+def _document(title: str, text: str, player: Player) -> str:
+    """Return a page with a text and a player."""
     title = escape(title)
     styles = (files("lessons.viz") / "static/player.css").read_text(encoding="utf-8")
     return (
@@ -192,7 +192,6 @@ def _document(title: str, text: str, player: Player, fragment: str) -> str:
         "<noscript><p><b>To play this run, allow its scripts. In JupyterLab, press "
         "<i>Trust HTML</i> above.</b></p></noscript>"
         f"{player.html().replace(STILL_NOTE, '')}</main>"
-        f'<script>history.replaceState(null, "", "{fragment}")</script>'
         f"<script>{script('player.js')}</script></html>\n"
     )
 
