@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import json
+import re
 from copy import copy
 from dataclasses import replace
 from random import Random
@@ -22,6 +23,8 @@ from lessons.lab import (
     find,
     option,
 )
+from lessons.lab.panels import advice
+from lessons.lab.run import Run
 from lessons.lab.stage import LAPTOP, PHONE
 from lessons.lab.state import from_text
 from lessons.node import DiskFull
@@ -38,6 +41,7 @@ SLOW = (
 )
 # These challenges compare two correct designs, of which the first promises less.
 TRADE_OFFS = {("operations/edge", 1)}
+RETREAT = re.compile(r"\b(undo|start again)\b", re.IGNORECASE)  # The two buttons.
 
 
 def case(name: str, *arguments: int, if_slow: Any = pytest.mark.extended) -> Any:
@@ -113,15 +117,37 @@ def test_waiting_does_not_solve_a_challenge(name: str, number: int) -> None:
         assert not play(session, do("play"), 30)["solved"]
 
 
+@pytest.fixture
+def told(monkeypatch: pytest.MonkeyPatch) -> set[str]:
+    """Collect what a lab says after each event, until its challenge is solved."""
+    sentences: set[str] = set()
+    check_goal = Run.check_goal
+
+    def listen(run: Run, time: float) -> None:
+        check_goal(run, time)
+        if run.challenge and not run.solved and time >= run.handover:
+            sentences.update([advice(run, False), run.line.current.text])
+            if isinstance(run, SimulationRun):
+                sentences.update(run.breakpoints())
+
+    monkeypatch.setattr(Run, "check_goal", listen)
+    return sentences
+
+
 @pytest.mark.parametrize(("name", "number"), CHALLENGES)
-def test_the_declared_solution_solves_a_challenge(name: str, number: int) -> None:
+def test_the_declared_solution_solves_a_challenge_without_advice_to_undo_it(
+    name: str, number: int, told: set[str]
+) -> None:
     session = Session(find(name))
     play(session, do("challenge", number=number), do("show"))
     for _ in range(80):
         if session.next_step():
             assert not session.run.solved, "the solution has a needless step"
-            play(session, do("show_next"))
+            display = play(session, do("show_next"))
+            if not display["solved"]:
+                told.add(display["story"]["text"])
         wait(session, 0.25)
+    assert not list(filter(RETREAT.search, told))
     display = play(session)
     assert display["solved"]
     assert not display["showing"]

@@ -116,6 +116,33 @@ def test_a_crash_alone_does_not_keep_the_no_op_of_figure_8_from_spreading() -> N
     assert "time has stopped" in play(session, do("undo"))["story"]["text"]
 
 
+def test_figure_8_does_not_confuse_two_no_ops_at_one_index() -> None:
+    session = Session(LAB)
+    play(session, do("challenge", number=4), do("show"))
+    for _ in range(50):
+        session.perform(do("show_next"))
+        session.tick(0.5)
+    drawn = play(session)["primitives"]
+    statuses = {key[-1]: it[5] for key, it in drawn.items() if "status " in key}
+    assert statuses == {"1": "committed", "2": "erased", "3": "committed"}
+
+
+def test_figure_8_is_a_dead_end_once_n5_has_spread_its_own_entry() -> None:
+    steps = (do("restart", node="n5"), 1, ask("time_out", client="n5"), 10)
+    assert play(Session(LAB), do("challenge", number=4), *steps)["advice"]
+
+
+def test_a_discarded_copy_of_a_command_is_not_the_one_that_was_committed() -> None:
+    session = Session(LAB)
+    stale, fresh = (ask("propose_to", to, "a", client="alice") for to in ("n1", "n4"))
+    play(session, session.run.view.cut_off("n1"), stale, stale, 1)
+    play(session, ask("time_out", client="n4"), 5, fresh, 5)
+    assert session.run.moment["alice"].acknowledged == (5, "a")
+    sentences = {play(session, do("heal"), 0.25)["story"]["text"] for _ in range(16)}
+    assert session.run.view.story.overwritten["n1", 5].data == "a"
+    assert not [each for each in sentences if "Alice was told" in each]
+
+
 def test_a_server_that_grants_its_vote_no_longer_shows_a_refusal() -> None:
     session = Session(LAB)
     session.choose(3)

@@ -81,12 +81,28 @@ class History:
             for server in self.moment.servers
         )
 
-    def is_lost(self, index: int, name: str) -> bool:
-        """Return whether a wrong design has overwritten the entry with this name."""
-        return bool(self.moment.violation) and any(
-            at == index and entry_name(entry) == name
-            for (_, at), entry in self.overwritten.items()
-        )
+    def erased(self, index: int) -> list[Entry]:
+        """Return the entries that are gone from an index, if the design is wrong."""
+        return [
+            entry
+            for (name, at), entry in self.overwritten.items()
+            if self.moment.violation and at == index
+            if self._logs[name].get(index) != entry
+        ]
+
+    def was_promised(self, entry: Entry, index: int, command: str) -> bool:
+        """Return whether an entry is the one for which a client saw a success.
+
+        Several terms can put the same command at an index. The committed one counts.
+        """
+        committed = self.committed.get(index, entry)
+        if committed.data == command and committed != entry:
+            return False
+        return entry.kind is EntryType.COMMAND and entry.data == command
+
+    def is_lost(self, index: int, command: str) -> bool:
+        """Return whether a wrong design has overwritten an acknowledged command."""
+        return any(self.was_promised(it, index, command) for it in self.erased(index))
 
     def disputed(self) -> Iterator[int]:
         """Yield the indexes of the entries that the run's violation is about."""
