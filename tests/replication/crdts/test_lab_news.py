@@ -171,6 +171,45 @@ def test_an_edited_register_is_not_explained_by_timestamps(
     assert "“Dinner” wins" in shown and "timestamp" not in shown.lower()
 
 
+@pytest.mark.parametrize("lost", [(), (0,), (1,)])
+@pytest.mark.parametrize("number", [1, 2])
+def test_phones_that_disagree_have_no_common_winner(
+    monkeypatch: pytest.MonkeyPatch, number: int, lost: tuple[int, ...]
+) -> None:
+    session = Session(LAB)
+    play(session, do("challenge", number=number), do("show"))
+    for data in (LWWRegister, ORSet):
+        monkeypatch.setattr(data, "merge", lambda own, other: own)
+    while session.next_step():
+        play(session, do("show_next"), 1)
+    states = sorted(session.run.moment["relay"].transits)
+    losses = [network("lose", states[each]) for each in lost]
+    display = play(session, *losses, 3, do("play"), 1)
+    alice, bob = values(session).values()
+    assert alice != bob and not display["solved"]
+    for sentence in f"{display['alt']}. {display['story']['text']}".split(". "):
+        assert " wins" not in sentence or sentence.startswith(("At Alice", "At Bob"))
+
+
+def test_a_register_that_an_edit_empties_is_not_called_none(
+    monkeypatch: pytest.MonkeyPatch,
+) -> None:
+    session = Session(LAB)
+    play(session, do("challenge", number=1), ask("write", "Party", client="bob"))
+    monkeypatch.setattr(LWWRegister, "merge", lambda *both: LWWRegister())
+    display = play(session, RECONNECT, 3)
+    assert "lost" in display["alt"]
+    assert "None" not in display["alt"] + session.run.view.merges["bob"].change
+
+
+@pytest.mark.parametrize("details", [False, True])
+def test_a_travelling_state_is_not_drawn_as_a_plain_value(details: bool) -> None:
+    session = Session(LAB)
+    display = play(session, option("why", details), ask("add", "jam", client="bob"), 1)
+    assert display["animations"]
+    assert [text for text in drawn(display) if "jam" in text] == ["jam"]
+
+
 def test_a_deletion_is_credited_to_its_author_and_not_to_its_messenger() -> None:
     meetings = [ask("meet", name, client="carol") for name in ("bob", "alice")]
     steps = (GO_OFFLINE, ask("edit", "", "A1", "", client="bob"), *meetings)

@@ -6,7 +6,7 @@ true on a naive or an edited design.
 
 from __future__ import annotations
 
-from collections.abc import Iterable, Sequence
+from collections.abc import Container, Iterable, Sequence
 from itertools import groupby
 from typing import Any, NamedTuple
 
@@ -131,19 +131,23 @@ class Reporter:
             return News(remarks)
         lost = listed(quoted(each.args[0]) for each in losers)
         verb = "is" if len(losers) == 1 else "are"
-        return News(remarks, f"{quoted(value)} wins, and {lost} {verb} lost")
+        winner = "" if value is None else f"{quoted(value)} wins, and "
+        return News(remarks, f"{winner}{lost} {verb} lost")
 
-    def set(self, value: Any) -> News:
-        """Remark on each item that has news, or that the design has got wrong."""
+    def set(self, value: Any, dropped: Container[str]) -> News:
+        """Remark on each item that has news, or that the design has got wrong.
+
+        Only an item that this device has ``dropped`` can come back.
+        """
         items = dict.fromkeys(each.args[0] for each in self.updates)
-        reports = [self._item(item, item in value) for item in items]
+        reports = [self._item(item, item in value, item in dropped) for item in items]
         remarks = [remark for each in reports for remark in each.remarks]
         decisive = [each for each in reports if each.verdict]
         usual = News(reason="Edits that do not conflict all take effect.")
         first = min(decisive, key=lambda each: each.rank, default=usual)
         return first._replace(remarks=remarks)
 
-    def _item(self, item: str, is_present: bool) -> News:
+    def _item(self, item: str, is_present: bool, had_left: bool) -> News:
         history = [each for each in self.updates if each.args == (item,)]
         last = latest(history)
         adders = [each.replica for each in last if each.name == "add"]
@@ -153,7 +157,8 @@ class Reporter:
                 f"{removers[0].title()} removed it, and no new addition has arrived."
             )
             verdict = f"The removal of {item} is ignored"
-            return News([Remark(item, "is back", HARM)], verdict, reason)
+            note = "is back" if had_left else "is still here"
+            return News([Remark(item, note, HARM)], verdict, reason)
         if not is_present and not removers:
             reason = f"{adders[0].title()} added it, and no later removal has arrived."
             verdict = f"The addition of {item} is lost"
