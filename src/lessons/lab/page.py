@@ -9,7 +9,7 @@ from typing import TYPE_CHECKING, Any
 from lessons.lab.commands import Command, do
 from lessons.lab.screen import difference
 from lessons.lab.session import Data, Session
-from lessons.lab.stage import LAPTOP, PHONE
+from lessons.lab.stage import WIDTHS
 from lessons.viz.draw.render import to_svg
 from lessons.viz.html_helpers import STILL_NOTE, escape, image, script_data
 
@@ -20,8 +20,8 @@ RECORDING_TICK = 0.125  # Real seconds between the frames of a recording.
 
 
 def document(lab: BaseLab) -> dict[str, Any]:
-    """Return a lab's declaration, and recordings of its start for both layouts."""
-    recordings = {"wide": _record(lab, LAPTOP), "narrow": _record(lab, PHONE)}
+    """Return a lab's declaration, and recordings of its start for each layout."""
+    recordings = _packed([_record(lab, width) for width in WIDTHS])
     return {**lab.form(), "recordings": recordings, "tick": RECORDING_TICK}
 
 
@@ -35,27 +35,24 @@ def _record(lab: BaseLab, width: int) -> list[dict[str, Any]]:
     return frames
 
 
-def openings(lab: BaseLab) -> dict[str, list[dict[str, Any]]]:
+def openings(lab: BaseLab) -> dict[str, Any]:
     """Return each challenge's first frame, as a difference from that of free play."""
-    frames: dict[str, list[dict[str, Any]]] = {"wide": [], "narrow": []}
+    layouts: list[list[dict[str, Any]]] = [[] for _ in WIDTHS]
     session = Session(lab)
     for number in range(len(lab.challenges) + 1):
         if number:
             session.choose(number)
-        for layout, width in (("wide", LAPTOP), ("narrow", PHONE)):
+        for width, frames in zip(WIDTHS, layouts, strict=True):
             session.perform(do("resize", width=width))
-            frames[layout].append(session.display())
-    return {
-        layout: [difference(first, frame) for frame in rest]
-        for layout, (first, *rest) in frames.items()
-    }
+            frames.append(session.display())
+    return _packed([[difference(first, it) for it in rest] for first, *rest in layouts])
 
 
 def answers(lab: BaseLab) -> list[dict[str, Any]]:
     """Return the command of each button in the bar, and recordings of its effect.
 
     The first frame is a difference from that of free play. The others follow a
-    ``RECORDING_TICK`` apart. A narrow frame omits what it shares with the wide one.
+    ``RECORDING_TICK`` apart.
     """
     if lab.first_press is None or Session(lab).runs_edit:
         return []  # Not cached, because the reader may undo the edit.
@@ -67,11 +64,16 @@ def _answers(lab: BaseLab, ticks: int) -> list[dict[str, Any]]:
     recorded = []
     for control in Session(lab).display()["bar"]:
         if control["type"] == "button" and (command := control.get("command")):
-            wide = _answer(Session(lab, LAPTOP), command, ticks)
-            narrow = _answer(Session(lab, PHONE), command, ticks)
-            overrides = list(map(_overrides, wide, narrow))
-            recorded.append({"command": command, "wide": wide, "narrow": overrides})
+            layouts = [_answer(Session(lab, width), command, ticks) for width in WIDTHS]
+            recorded.append({"command": command, **_packed(layouts)})
     return recorded
+
+
+def _packed(layouts: list[list[dict[str, Any]]]) -> dict[str, Any]:
+    """Name the frames of each width, and omit what they share with the wide ones."""
+    wide, *others = layouts
+    medium, narrow = (list(map(_overrides, wide, frames)) for frames in others)
+    return {"wide": wide, "medium": medium, "narrow": narrow}
 
 
 def _overrides(base: object, value: object) -> object:

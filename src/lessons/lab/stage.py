@@ -7,9 +7,12 @@ from dataclasses import dataclass, field
 from enum import IntEnum
 from typing import Any
 
-LAPTOP = 1000  # The widths for which a page stores a lab's first picture, in pixels.
+LAPTOP = 1000  # Pixels.
 PHONE = 356
 NARROW_BELOW = 720
+#: The front end asks for only these widths, and scales the result. A page stores a
+#: recording for each, so that nothing moves when Python takes over.
+WIDTHS = (LAPTOP, NARROW_BELOW, PHONE)
 READING_TIME = 2.5  # Real seconds for which a sentence keeps out less important ones.
 ROUTINE_DELAY = 8.0  # The same for routine sentences.
 

@@ -8,10 +8,9 @@ import pytest
 from playwright.sync_api import expect
 
 from lessons.lab import find
-from lessons.lab.stage import LAPTOP, PHONE
 from tests.effort import one_in
 from tests.lab.browser.conftest import Visit
-from tests.lab.browser.visitor import Visitor
+from tests.lab.browser.visitor import LAID_OUT, Visitor
 
 RAFT, RING, CRDTS = "agreement/raft", "partitioning/hash_ring", "replication/crdts"
 HOLD_PYTHON = """() => {
@@ -26,6 +25,9 @@ SHOWN = """() => {
     const picture = [primitives, controls].map((each) => Object.fromEntries(each));
     return { alt, now, story, bar, undo, picture };
 }"""
+PLACES = """() => [...document.querySelectorAll(".ll-sheet, .ll-controls > *")]
+    .map((it) => it.getBoundingClientRect())
+    .map(({ x, y, width }) => [x, y, width].map(Math.round))"""
 # The recording moves on while Python handles its first request.
 SLOW_IMPORT = f"""() => {{
     const {{ request }} = LessonPython;
@@ -71,11 +73,27 @@ def test_python_draws_the_frame_that_the_recording_has_reached(
     reader.lab.locator(".ll-buttons button").nth(button).click()
     assert reader.page.evaluate(SHOWN)["story"] != before["story"]
     reader.wait(6)
-    width = PHONE if device == "touch" else LAPTOP
-    reader.page.evaluate(f"lab.width = {width}; lab.resize = () => {{}}")
     reader.page.evaluate(SLOW_IMPORT)
     hand_over(reader)
     assert reader.page.evaluate(SHOWN) == reader.page.evaluate("last")
+
+
+@pytest.mark.parametrize("name", one_in(3, [RAFT, RING, CRDTS]))
+def test_nothing_moves_when_python_takes_over_at_any_width(
+    visit: Visit, name: str
+) -> None:
+    reader = visit(find(name), reduced_motion="reduce")
+    for width in (320, 412, 600, 730, 800, 940, 990):
+        reader.resize(width, 700)
+        reader.page.reload()
+        reader.page.evaluate(HOLD_PYTHON)
+        reader.wait(0)
+        reader.lab.locator(".ll-buttons button").first.click()
+        reader.page.evaluate(LAID_OUT)
+        recorded = reader.page.evaluate(PLACES)
+        hand_over(reader)
+        reader.page.evaluate(LAID_OUT)
+        assert reader.page.evaluate(PLACES) == recorded, width
 
 
 def test_the_run_survives_a_resize_a_failed_download_and_a_second_press(

@@ -4,15 +4,15 @@ from __future__ import annotations
 
 from copy import copy
 from dataclasses import replace
-from io import BytesIO
 
 import pytest
-from matplotlib.image import imread
 
-from lessons.lab import find
+from lessons.lab import chapters, find
 from lessons.lab.api import LabApi
+from tests.effort import sampled
 from tests.lab.browser.conftest import Visit
 from tests.lab.browser.visitor import Visitor
+from tests.lab.scripted_session import MAIN_LABS
 
 RING = "partitioning/hash_ring"
 SLOW_START = """() => {
@@ -153,7 +153,7 @@ def test_a_prediction_is_judged_once_the_challenge_is_solved(
     reader.sees(verdict, ".ll-texts")
 
 
-@pytest.mark.parametrize(("width", "height"), [(1366, 640), (390, 664)])
+@pytest.mark.parametrize(("width", "height"), [(1366, 640), (390, 780)])
 def test_the_open_lab_fits_a_small_window(
     visit: Visit, width: int, height: int
 ) -> None:
@@ -177,12 +177,31 @@ def test_the_open_lab_fits_a_small_window(
     reader.button("Expand").wait_for()
 
 
-def test_a_shadow_across_the_picture_shows_that_it_scrolls(visit: Visit) -> None:
-    reader = visit(find(RING), "touch")
-    reader.page.set_viewport_size({"width": 390, "height": 560})
-    reader.press("Challenge 1", "Expand")
-    shot = imread(BytesIO(reader.lab.locator(".ll-picture").screenshot()))
-    assert (shot[-3, :, 1] < 0.95).mean() > 0.9
+@pytest.mark.parametrize("name", sampled(chapters(), MAIN_LABS))
+def test_a_short_window_hides_no_part_of_the_picture(visit: Visit, name: str) -> None:
+    lab = find(name)
+    reader = visit(lab, "touch")
+    reader.wait(0)
+    for number in range(len(lab.challenges) + 1):
+        reader.press(f"Challenge {number}" if number else "Free play")
+        for width, height in ((320, 568), (360, 640), (844, 390), (390, 664)):
+            reader.resize(width, height)
+            assert reader.hidden_pixels() <= 1, (number, width)
+    reader.press("Expand")
+    assert reader.hidden_pixels() <= 1
+    reader.press("Close")
+
+
+def test_choosing_a_challenge_does_not_scroll_the_page(visit: Visit) -> None:
+    reader = visit(find(RING))
+    # As on the site, where the browser holds still whatever is just below the header.
+    style = "html { scroll-padding-top: 50px } body { padding: 900px 0 }"
+    reader.page.add_style_tag(content=style)
+    reader.lab.evaluate("it => scrollBy(0, it.getBoundingClientRect().top)")
+    before = reader.lab.bounding_box()
+    reader.page.mouse.click(*reader.centre(reader.button("Challenge 1")))
+    reader.sees("Set-up")
+    assert reader.lab.bounding_box() == before
 
 
 def test_the_focus_ring_of_a_slider_stays_in_the_window(visit: Visit) -> None:

@@ -21,10 +21,14 @@ NAMES = chapters()
 # test_challenges.py, or here.
 ON_THE_SITE = ("foundations/simulation", "cases/last_ticket")
 HERE = set(SAMPLE) - {*ON_THE_SITE, *MAIN_LABS}
-GESTURE = """(root, command) =>
-    LessonLab.of(root.parentElement).demo.gestureFor(command)"""
-OVERFLOW = """(it) =>
-    Math.max(it.scrollHeight - it.clientHeight, it.scrollWidth - it.clientWidth)"""
+# On a short phone, the reader may have to scroll to the control.
+GESTURE = """(root, command) => {
+    const { demo } = LessonLab.of(root.parentElement);
+    const control = demo.gestureFor(command)?.el;
+    const part = control?.closest(".ll-picture") ?? control;
+    part?.scrollIntoView({ block: "nearest", behavior: "instant" });
+    return demo.gestureFor(command);
+}"""
 
 
 def perform(reader: Visitor, command: dict[str, Any]) -> None:
@@ -102,7 +106,7 @@ def test_a_reader_can_perform_the_solutions(
         (session,) = api.sessions.values()
         solve(reader, session)
         reader.sees("✓ Solved.")
-        assert reader.lab.locator(".ll-picture").evaluate(OVERFLOW) <= 1
+        assert reader.hidden_pixels() <= 1
         if challenge.correct:
             reader.press("Replay with the remedy")
             reader.sees("With the remedy.")

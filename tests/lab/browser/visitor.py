@@ -20,6 +20,12 @@ WAIT = """async (root, seconds) => {
     }
 }"""
 
+LAID_OUT = """async () => {
+    for (let frame = 0; frame < 4; frame += 1) await new Promise(requestAnimationFrame);
+}"""
+OVERFLOW = """(it) =>
+    Math.max(it.scrollHeight - it.clientHeight, it.scrollWidth - it.clientWidth)"""
+
 
 class Visitor:
     """A reader at one lab, who uses a "mouse", "touch" or the "keyboard"."""
@@ -54,6 +60,17 @@ class Visitor:
     def wait(self, seconds: float) -> None:
         """Let exactly this much real time pass in the lab, and no more afterwards."""
         self.lab.evaluate(WAIT, seconds)
+
+    def resize(self, width: int, height: int) -> None:
+        """Change the size of the window, and wait until the lab has adapted."""
+        self.page.set_viewport_size({"width": width, "height": height})
+        self.page.evaluate(LAID_OUT)
+        self.settle()
+
+    def hidden_pixels(self) -> int:
+        """Return how far the picture or the frame extends beyond its own edge."""
+        parts = (self.lab, self.lab.locator(".ll-picture"))
+        return max(int(part.evaluate(OVERFLOW)) for part in parts)
 
     def slide(self, name: str, steps: int) -> None:
         """Move a slider to the right, with the keyboard."""

@@ -87,7 +87,11 @@ def test_a_lab_opens_from_its_thumbnail_and_its_challenges_can_be_solved(
         (session,) = (it for it in twin.sessions.values() if it.lab.name == name)
         solve(newcomer, session)
         newcomer.sees("✓ Solved.")
+        assert newcomer.hidden_pixels() <= 1
+        # A lab is taller than this phone, so the reader may scroll to either end.
         for part in (".ll-strip", ".ll-story", ".ll-bar"):
+            if newcomer.device == "touch":
+                newcomer.lab.locator(part).evaluate("it => it.scrollIntoView(false)")
             assert newcomer.lab.locator(part).evaluate(IS_IN_WINDOW), (number, part)
         if challenge.correct:
             newcomer.press("Replay with the remedy")

@@ -57,7 +57,6 @@ export class Demo {
   *route(command) {
     const { bar, picture, popup } = this.lab;
     const owner = picture.controls.byKey.get(command.node ?? command.client ?? `message ${command.send}`);
-    picture.reveal(this.gestureFor(command)?.el ?? owner?.el);
     const { how, el, spec, item, point } = this.gestureFor(command) ?? { el: owner?.el ?? bar.more };
     if (how !== "track") yield middleOf(el);
     if (point) yield point;

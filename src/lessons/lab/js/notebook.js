@@ -54,7 +54,7 @@ export function render({ model, el }) {
   const host = {
     startsByItself: true,
     tick: 0.125, // seconds between requests, each of which costs a shared server time; messages move in between
-    minScale: { wide: 2 / 3 }, // a small laptop's pane would otherwise hide a quarter of the picture
+    minScale: 2 / 3, // a wide lab would otherwise be taller than a small laptop's pane
     start: async (report) => report("Waiting for the kernel. If it is idle, run this cell again."),
     whenBusy: ["Python is busy. To stop it, use Interrupt Kernel.", "Stop waiting", abandon],
     restoreCode: () =>

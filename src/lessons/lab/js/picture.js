@@ -6,11 +6,11 @@ import { EditorControl } from "./editor.js";
 import { ShapeControl } from "./gestures.js";
 import { Parking, offsetAt } from "./parking.js";
 
-// Below these scales the text would be too small, so the picture scrolls instead.
-const MIN_SCALE = { wide: 12 / 13, narrow: 0.85 };
+// Below these scales the text would be too small, so the lab grows taller than the window instead.
+export const MIN_SCALE = 12 / 13;
+const MIN_NARROW_SCALE = 0.85;
 const NEAR_NODE = 0.15; // a part of a message's way
 const NOTE_HEIGHT = 16; // pixels by which a picture may shrink further, for the note about an edit
-const GLIDE = { duration: 380, easing: "ease-in-out" }; // as the shapes of a drawing do
 const MAX_SCALE = 1.2;
 const TYPES = { button: ButtonControl, editor: EditorControl, input: InputControl, shape: ShapeControl };
 
@@ -31,13 +31,6 @@ export class Picture {
     this.el.focus({ preventScroll: true });
   }
 
-  /** If the picture scrolls, bring one of its controls to the middle. */
-  reveal(control) {
-    if (!control || !this.el.contains(control)) return;
-    const { top, height } = control.getBoundingClientRect();
-    this.el.scrollTop += top - this.el.getBoundingClientRect().top - (this.el.clientHeight - height) / 2;
-  }
-
   update(display, before, glides) {
     if (display.box !== before.box) this.fit();
     if (display.primitives !== before.primitives) this.drawing.draw(display.primitives, glides && !this.pressed);
@@ -46,33 +39,23 @@ export class Picture {
     if (display.animations !== before.animations) this.resetAnimations();
   }
 
-  /** Scale the drawing and its controls to the stage. */
+  /** Scale the drawing and its controls to the stage. Only one that is wider than its layout scrolls, sideways. */
   fit() {
-    const { box } = this.lab.display;
+    const { lab } = this;
+    const { box, edit } = lab.display;
     const [x, y, width, height] = box;
+    const legible = lab.layout === "narrow" ? MIN_NARROW_SCALE : (lab.host.minScale ?? MIN_SCALE);
+    const least = Math.min(legible, this.el.clientWidth / lab.width) - (edit ? NOTE_HEIGHT / height : 0);
+    lab.stage.style.setProperty("--ll-least", `${height * least}px`);
     const across = this.el.clientWidth / width;
     const fitting = Math.min(across, this.el.clientHeight / height);
     // A recording or an earlier frame may have been drawn for another width, and must not scroll sideways.
-    const mayScroll = this.lab.isLive && this.lab.timeline.time === null && this.lab.isSettled;
-    const { layout } = this.lab;
-    const least = Math.min(this.lab.host.minScale?.[layout] ?? MIN_SCALE[layout], mayScroll ? 1 : across);
-    const forNote = this.lab.display?.edit ? NOTE_HEIGHT / height : 0;
-    this.scale = clamp(fitting, least - forNote, MAX_SCALE);
+    const mayScroll = lab.isLive && lab.timeline.time === null && lab.isSettled;
+    this.scale = clamp(fitting, Math.min(least, mayScroll ? 1 : across), MAX_SCALE);
     setAttribute(this.drawing.picture, "viewBox", box.join(" "));
     this.sheet.style.width = `${width * this.scale}px`;
     this.sheet.style.height = `${height * this.scale}px`;
     this.controls.el.style.transform = `scale(${this.scale}) translate(${-x}px, ${-y}px)`;
-  }
-
-  /** Call `redraw`, which replaces a picture that was drawn for another width, and zoom from one to the other. */
-  rescaling(redraw) {
-    const { scale } = this;
-    const before = this.sheet.getBoundingClientRect();
-    redraw();
-    if (prefersCalm()) return;
-    const { left, top } = this.sheet.getBoundingClientRect();
-    const from = `translate(${before.left - left}px, ${before.top - top}px) scale(${scale / this.scale})`;
-    this.drawing.picture.animate({ transform: [from, "none"], transformOrigin: ["0 0", "0 0"] }, GLIDE);
   }
 
   /** The position of a pointer event in the drawing's coordinates. */

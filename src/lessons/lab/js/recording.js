@@ -12,17 +12,25 @@ function overridden(base, overrides) {
   return { ...base, ...Object.fromEntries(entries) };
 }
 
+/** The inverse of lessons.lab.page._packed. */
+function unpacked({ wide, medium, narrow }) {
+  const inFull = (frames) => frames.map((overrides, index) => overridden(wide[index], overrides));
+  return { wide, medium: inFull(medium), narrow: inFull(narrow) };
+}
+
 export class Recording {
   answer = null; // the first press: its `command`, and the frames of each layout
   index = 0; // of the frame on screen
 
   constructor(lab) {
     this.lab = lab;
+    this.loop = unpacked(lab.doc.recordings);
+    this.openings = lab.doc.openings && unpacked(lab.doc.openings);
   }
 
   /** Each frame is a difference from the one before. */
   get frames() {
-    return (this.answer ?? this.lab.doc.recordings)[this.lab.layout];
+    return (this.answer ?? this.loop)[this.lab.layout];
   }
 
   /** Whether it stands still. A further action applies to the frame that the reader saw. */
@@ -42,7 +50,7 @@ export class Recording {
   play(command) {
     const answer = this.lab.doc.answers?.find((each) => JSON.stringify(each.command) === JSON.stringify(command));
     if (!answer || this.answer) return false;
-    this.restart({ ...answer, narrow: answer.wide.map((frame, index) => overridden(frame, answer.narrow[index])) });
+    this.restart({ ...answer, ...unpacked(answer) });
     return true;
   }
 
@@ -55,8 +63,8 @@ export class Recording {
   /** Build the current frame from the first, in the current layout. */
   redraw(glides = false) {
     const { lab } = this;
-    const opening = lab.doc.openings?.[lab.layout][lab.strip.number - 1];
-    const [first] = lab.doc.recordings[lab.layout];
+    const opening = this.openings?.[lab.layout][lab.strip.number - 1];
+    const [first] = this.loop[lab.layout];
     const frames = opening ? [opening] : this.frames.slice(0, this.index + 1);
     lab.present = [first, ...frames].reduce(patched, {});
     lab.show(frames.at(-1), false, glides);
