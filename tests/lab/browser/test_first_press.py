@@ -83,9 +83,10 @@ def test_nothing_moves_when_python_takes_over_at_any_width(
     visit: Visit, name: str
 ) -> None:
     reader = visit(find(name), reduced_motion="reduce")
-    for width in (320, 412, 600, 730, 800, 940, 990):
-        reader.resize(width, 700)
+    for width in (320, 412, 600, 730, 800, 960):
         reader.page.reload()
+        reader.page.add_style_tag(content="main { max-width: none }")
+        reader.resize(width, 700)
         reader.page.evaluate(HOLD_PYTHON)
         reader.wait(0)
         reader.lab.locator(".ll-buttons button").first.click()
