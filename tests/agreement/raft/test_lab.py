@@ -137,7 +137,7 @@ def test_a_discarded_copy_of_a_command_is_not_the_one_that_was_committed() -> No
     stale, fresh = (ask("propose_to", to, "a", client="alice") for to in ("n1", "n4"))
     play(session, session.run.view.cut_off("n1"), stale, stale, 1)
     play(session, ask("time_out", client="n4"), 5, fresh, 5)
-    assert session.run.moment["alice"].acknowledged == (5, "a")
+    assert session.run.view.moment["alice"].acknowledged == (5, "a")
     sentences = {play(session, do("heal"), 0.25)["story"]["text"] for _ in range(16)}
     assert session.run.view.story.overwritten["n1", 5].data == "a"
     assert not [each for each in sentences if "Alice was told" in each]

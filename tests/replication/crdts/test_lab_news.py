@@ -182,7 +182,7 @@ def test_phones_that_disagree_have_no_common_winner(
         monkeypatch.setattr(data, "merge", lambda own, other: own)
     while session.next_step():
         play(session, do("show_next"), 1)
-    states = sorted(session.run.moment["relay"].transits)
+    states = sorted(session.run.view.moment["relay"].transits)
     losses = [network("lose", states[each]) for each in lost]
     display = play(session, *losses, 3, do("play"), 1)
     alice, bob = values(session).values()
