@@ -53,7 +53,7 @@ export function render({ model, el }) {
   };
   const host = {
     startsByItself: true,
-    tick: 0.125, // seconds between requests, each of which costs a shared server time; messages move in between
+    tick: 0.15, // seconds between requests, each of which costs a shared server time; messages move in between
     minScale: 2 / 3, // a wide lab would otherwise be taller than a small laptop's pane
     start: async (report) => report("Waiting for the kernel. If it is idle, run this cell again."),
     whenBusy: ["Python is busy. To stop it, use Interrupt Kernel.", "Stop waiting", abandon],
