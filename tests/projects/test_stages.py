@@ -15,15 +15,18 @@ import pytest
 from lessons.projects.crdt.properties import Convergence
 from lessons.projects.folder import source
 from lessons.projects.model import Step, Trial
+from lessons.projects.progress import QuietRun
 from lessons.projects.project import NAMES, Stage, find, statement, summary
 from lessons.projects.raft.models import Voting
 from lessons.projects.raft.properties import Failover
+from lessons.projects.raft.situations import LaggingFollower
 from lessons.projects.report import page, report
 from lessons.projects.runner import (
     broken_rule,
     explained,
     failing_trial,
     first_failure,
+    quiet_run,
     shrunk,
     stage_failure,
     stalled_situation,
@@ -187,6 +190,27 @@ def test_rafts_scripts_accept_any_legal_constants(seed: int, tmp_path: Path) -> 
         for stage in find("raft").stages:
             failed = broken_rule(find("raft"), stage.rules, solution)
             assert failed is None, failed.reason
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("shortest", [0.2, 0.3, 0.4])
+def test_a_situation_outlasts_a_row_of_split_votes(
+    shortest: float, tmp_path: Path
+) -> None:
+    # All servers tick together, so these timeouts give only two moments to stand.
+    timing = {"(0.2, 0.4)": f"({shortest}, {shortest + 0.15})"}
+    solution = load("raft", changed_reference("raft", timing | pre_vote(0.1)), tmp_path)
+    for seed in range(100 if LONG else 10):
+        run = QuietRun(LaggingFollower, None, seed)
+        _, failed = quiet_run(find("raft"), run, solution)
+        assert failed is None, failed.reason
+
+
+@pytest.mark.extended
+def test_only_a_random_timeout_ends_the_split_votes(tmp_path: Path) -> None:
+    text = changed_reference("raft", {"(0.2, 0.4)": "(0.3, 0.3)"})
+    project = find("raft")
+    assert stalled_situation(project, project.stages[0], load("raft", text, tmp_path))
 
 
 @pytest.mark.extended

@@ -1,6 +1,6 @@
 """The situations in which a whole cluster must make progress without new commands."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from itertools import count
 
 from lessons.projects.raft.messages import (
@@ -14,7 +14,9 @@ from lessons.projects.raft.script import RaftScript
 from lessons.projects.script import Stuck, User
 from lessons.trace import Noted, Sent, Started
 
-PATIENCE = 6.0  # Seconds: enough for ten split votes in a row.
+PATIENCE = 6.0  # Seconds.
+# Servers that stand on a common tick of 100 ms can split four votes in five.
+SPLIT_PATIENCE = 24.0  # Further seconds, if votes are still being split.
 MAX_COMMANDS = 10  # In a row, each of which an election has interrupted.
 
 
@@ -30,6 +32,7 @@ class Servers:
         members: The servers that have sent or answered AppendEntries in that term.
         positions: How many commands each server has applied since it started.
         places: The position at which each command was applied.
+        candidates: The servers that have asked for votes, by term.
         answered: The commands for which Alice has been sent Applied.
     """
 
@@ -49,6 +52,7 @@ class Servers:
         self.members: set[str] = set()
         self.positions = dict.fromkeys(self.names, 0)
         self.places: dict[str, int] = {}
+        self.candidates: dict[int, set[str]] = {}
         self.answered: set[str] = set()
         self._commands = (f"c{number}" for number in count(1))
         server = script.solution.RaftServer
@@ -64,6 +68,8 @@ class Servers:
                     self.members = {event.node}
                 case Sent(message=AppendEntriesResponse(self.term)):
                     self.members.add(event.node)
+                case Sent(message=RequestVote(term)) if event.node in self.reachable:
+                    self.candidates.setdefault(term, set()).add(event.node)
                 case Sent(to="alice", message=Applied(command)):
                     self.answered.add(command)
                 case Started():
@@ -73,6 +79,17 @@ class Servers:
                     self.positions[event.node] = state.position
                     if "command" in facts:
                         self.places[facts["command"]] = state.position
+
+    def _settle(self, stuck: Callable[[], Iterator[Stuck]]) -> None:
+        """Wait for progress, and for longer if split votes have prevented it."""
+        try:
+            self.script.settle(stuck, PATIENCE)
+        except Stuck:
+            terms = [term for term in self.candidates if term > self.term]
+            if not any(len(self.candidates[term]) > 1 for term in terms):
+                raise
+            self.script.tell(f"{PATIENCE:g} s pass, in which votes are split.")
+            self.script.settle(stuck, SPLIT_PATIENCE)
 
     @property
     def followers(self) -> list[str]:
@@ -107,7 +124,7 @@ class Servers:
             for name in sorted(set(self.reachable) - self.members):
                 yield Stuck(name, f"{name} has not answered the leader, {self.leader}")
 
-        self.script.settle(stuck, PATIENCE)
+        self._settle(stuck)
         self.script.tell(f"{self.leader} leads term {self.term}.")
 
     def submit(self, number: int = 1) -> str:
@@ -127,7 +144,7 @@ class Servers:
     def catch_up(self) -> None:
         """Wait for the latest command. Only a new leader is given another one."""
         for _ in range(MAX_COMMANDS):
-            self.script.settle(self._behind, PATIENCE)
+            self._settle(self._behind)
             if self.term == self.command_term:
                 return
             if self.script.lost and not self.may_conflict:
