@@ -3,6 +3,8 @@
 import csv
 import os
 import py_compile
+import signal
+import subprocess
 import sys
 import zipfile
 from dataclasses import replace
@@ -88,6 +90,10 @@ def test_failing_only_a_sequence_is_reviewed(
             ["try:", f"    {SPIN}", "except Exception: pass", "1 / 0"],
             runner.EndlessLoop,
         ),
+        (["def deeper(): deeper()", "deeper()"], RecursionError),
+        (["import a_library_of_mine"], ImportError),
+        (["open('table.pickle')"], ImportError),
+        (["raise FileNotFoundError('as on a simulated disk')"], None),
         (["1 / 0"], None),
     ],
 )
@@ -120,6 +126,13 @@ def test_too_many_events_are_reviewed(
     assert result.outcome == "failed: EndlessRun" and result.review
 
 
+WRITES_TO_PIPE = """
+import sys
+frame = sys._getframe()
+while "sender" not in frame.f_locals:
+    frame = frame.f_back
+frame.f_locals["sender"].send_bytes(b"nonsense")
+"""
 FILLS_MEMORY = before_increment(
     "hoard = []",
     "try:",
@@ -136,6 +149,9 @@ FILLS_MEMORY = before_increment(
         ("exit()", "not loaded", ""),
         ("import a_library_of_mine", "not loaded", "missing"),
         ("open('table.pickle')", "not loaded", "missing"),
+        ("print(a_newer, syntax ?)", "not loaded", "while loading"),
+        ("import itertools; itertools.newer", "not loaded", "newer Python"),
+        pytest.param(WRITES_TO_PIPE, "exited", "exited", id="nonsense"),
         ("__import__('os')._exit(0)", "exited", "exited"),
         pytest.param(SPIN, "timed out", "processor time", marks=posix),
         pytest.param("import os; os.kill(0, 9)", "exited", "signal 9", marks=posix),
@@ -165,6 +181,33 @@ def test_waiting_counts_only_against_the_longer_limit(
     assert grade_stage(folder, 1, 0, Limits(2.5)).outcome == "not loaded"
     monkeypatch.setattr(grading, "REAL_TIME_FACTOR", 0.2)
     assert "real-time" in grade_stage(folder, 1, 0, Limits(2.5)).review
+
+
+@posix
+@pytest.mark.extended
+def test_ctrl_c_stops_a_sleeping_stage_and_its_children(tmp_path: Path) -> None:
+    pipe, scratch = tmp_path / "pipe", tmp_path / "scratch"
+    os.mkfifo(pipe)
+    scratch.mkdir()
+    work = Folder.create("crdt", tmp_path / "ann").path
+    (work / "solution.py").write_text(
+        f"import subprocess\npipe = open({str(pipe)!r}, 'w')\n"
+        "subprocess.run('echo started; sleep 60; echo woke', shell=True, stdout=pipe)"
+    )
+    command = "project grade ann --csv g.csv --stages 1"
+    with (
+        subprocess.Popen(
+            [sys.executable, "-m", "lessons", *command.split()],
+            cwd=tmp_path,
+            env=os.environ | {"TMPDIR": str(scratch)},
+            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+        ) as grader,
+        pipe.open() as output,
+    ):
+        assert output.readline() == "started\n"
+        grader.send_signal(signal.SIGINT)
+        assert output.read() == ""  # The pipe ends once all its writers are gone.
+    assert grader.returncode == 130 and not list(scratch.iterdir())
 
 
 @pytest.mark.extended
@@ -242,6 +285,7 @@ def graded(*folders: str) -> list[dict[str, str]]:
         {"submitted/ann/week3/lsm": "ann", "submitted/ben/week3/lsm": "ben"},
         {"submitted/week3/ann": "ann", "submitted/week3/ben": "ben"},
         {f"in/{name}": f"'{name}" for name in ("=1+1", "+1", "-1", "@A", " =1")},
+        {"in/a;=1": "a;'=1", "in/mary-jane": "mary-jane"},
     ],
 )
 def test_each_row_names_its_student(course: Path, students: dict[str, str]) -> None:
@@ -250,6 +294,17 @@ def test_each_row_names_its_student(course: Path, students: dict[str, str]) -> N
     rows = graded(*students)
     assert [row["student"] for row in rows] == list(students.values())
     assert {row["review"] for row in rows} == {"stage 1: why"}
+
+
+@posix
+def test_feedback_that_cannot_be_written_costs_no_marks(
+    course: Path, capsys: pytest.CaptureFixture[str]
+) -> None:
+    names = ["a" * os.pathconf(course, "PC_NAME_MAX"), "ben"]
+    for name in names:
+        Folder.create("lsm", course / name)
+    assert [row["student"] for row in graded(*names)] == names
+    assert f"{names[0]}.html" in capsys.readouterr().out
 
 
 @posix

@@ -2,10 +2,11 @@
 
 import csv
 import os
+import re
 import signal
 from collections import Counter
 from collections.abc import Iterable
-from contextlib import chdir, suppress
+from contextlib import chdir, closing, suppress
 from importlib import import_module
 from math import isnan
 from pathlib import Path
@@ -39,7 +40,8 @@ from lessons.projects.script import Loss
 project = Typer(help="Build a system yourself, in checked stages.")
 
 NBGRADER_FOLDER = "submitted"  # It has a folder STUDENT/ASSIGNMENT for each submission.
-FORMULA_STARTS = ("=", "+", "-", "@")
+# A spreadsheet may also start a new cell after a semicolon or a tab.
+FORMULA_START = re.compile(r"(^|[;\t])(?=\s*[-+=@])")
 
 Seeds = Annotated[
     int | None,
@@ -347,7 +349,7 @@ def grade(
         for home, path in zip(homes, submissions, strict=True)
     ]
     graded = grade_all(folders, list(worth), seed, limits, jobs)
-    with usage_errors(OSError):
+    with usage_errors(OSError), closing(graded):
         _write_grades(find(name), students, graded, worth, table)
     return Exit.OK
 
@@ -377,6 +379,7 @@ def _write_grades(
     """Write each student's row and feedback as soon as the results arrive."""
     pages = table.with_name(f"{table.stem}-feedback")
     flagged = []
+    unwritten = []
     with table.open("w", encoding="utf-8", newline="") as file:
         pages.mkdir(exist_ok=True)
         rows = csv.writer(file)
@@ -386,7 +389,10 @@ def _write_grades(
             earned = _points(results, worth)
             feedback = feedback_pages(project, student, results, earned)
             for filename, html in feedback.items():
-                (pages / filename).write_text(html, "utf-8", "backslashreplace")
+                try:
+                    (pages / filename).write_text(html, "utf-8", "backslashreplace")
+                except OSError as error:  # The folder's name may be too long.
+                    unwritten.append(f"Could not write {filename}: {error.strerror}.")
             review = "; ".join(
                 f"stage {n}: {each.review}"
                 for n, each in results.items()
@@ -395,11 +401,10 @@ def _write_grades(
             if review:
                 flagged.append(f"  {student}: {review}")
             # After an apostrophe, a spreadsheet reads the cell as text.
-            is_formula = student.lstrip().startswith(FORMULA_STARTS)
-            cell = f"'{student}" if is_formula else student
+            cell = FORMULA_START.sub(r"\1'", student)
             rows.writerow([cell, sum(earned.values()), *earned.values(), review])
             file.flush()
-    echo(f"Wrote {table}, and the feedback in {pages}.")
+    echo("\n".join([f"Wrote {table}, and the feedback in {pages}.", *unwritten]))
     if flagged:
         echo("Correct work could also fail like this. Read these before you give a 0:")
         echo("\n".join(flagged))

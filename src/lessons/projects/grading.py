@@ -9,7 +9,7 @@ import os
 import re
 import signal
 import sys
-from collections.abc import Iterator, Mapping, Sequence
+from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
@@ -17,6 +17,7 @@ from math import ceil
 from multiprocessing.connection import Connection
 from pathlib import Path
 from tempfile import TemporaryDirectory
+from threading import Event
 from time import monotonic, process_time
 from typing import NamedTuple
 from urllib.parse import quote
@@ -28,6 +29,7 @@ from lessons.projects.project import Project, ProjectError, Scenario
 from lessons.projects.report import PAGE_STYLE, page, report
 from lessons.projects.runner import (
     LIMITS,
+    MISSING,
     Failure,
     explained,
     first_failure,
@@ -40,10 +42,11 @@ from lessons.viz.html_helpers import escape
 PASSED = "passed"
 ONLY_PLAYED = "failed only scripts or sequences"
 LEFT_OUT = "a link or an unreadable file was left out"
-MISSING = (ModuleNotFoundError, FileNotFoundError)
+NOT_LOADED = "it raised an exception while loading"
 MAX_FEEDBACK = 10_000  # Characters for one stage.
 REAL_TIME_FACTOR = 10
 EXIT_SECONDS = 5  # For a process that has closed its pipe.
+POLL_SECONDS = 0.1
 PROCESS_STATUS = Path("/proc/self/status")
 
 
@@ -81,17 +84,19 @@ def grade_all(
     seed: int,
     limits: Limits,
     jobs: int | None = None,
-) -> Iterator[dict[int, Result]]:
+) -> Generator[dict[int, Result], None, None]:
     """Yield each submission's results by stage, in the order of ``folders``.
 
-    Up to ``jobs`` stages run at once, by default one on each available core.
+    Up to ``jobs`` stages run at once, by default one on each available core. Closing
+    or interrupting the generator stops them.
     """
     cores = len(os.sched_getaffinity(0)) if sys.platform == "linux" else os.cpu_count()
     pool = ThreadPoolExecutor(jobs or cores or 1)  # Each thread waits for a process.
+    stop = Event()
     try:
         pending = [
             {
-                number: pool.submit(grade_stage, folder, number, seed, limits)
+                number: pool.submit(grade_stage, folder, number, seed, limits, stop)
                 for number in stages
             }
             for folder in folders
@@ -99,10 +104,13 @@ def grade_all(
         while pending:
             yield {number: job.result() for number, job in pending.pop(0).items()}
     finally:
+        stop.set()
         pool.shutdown(cancel_futures=True)
 
 
-def grade_stage(folder: Folder, number: int, seed: int, limits: Limits) -> Result:
+def grade_stage(
+    folder: Folder, number: int, seed: int, limits: Limits, stop: Event | None = None
+) -> Result:
     """Test one stage. The result mentions neither the seed nor the teacher's paths.
 
     Args:
@@ -111,11 +119,12 @@ def grade_stage(folder: Folder, number: int, seed: int, limits: Limits) -> Resul
         number: The stage, counted from 1.
         seed: The first secret seed. The seeds that students use are tried before it.
         limits: When to stop the submission.
+        stop: Another thread sets this to abandon the stage, and discards the result.
     """
     with TemporaryDirectory(ignore_cleanup_errors=True) as scratch:
         copy = Folder(Path(scratch).resolve(), folder.name)
         left_out = "\n".join(copy_sources(folder.path, copy.path))
-        result = _in_own_process(copy, number, seed, limits)
+        result = _in_own_process(copy, number, seed, limits, stop or Event())
     if not left_out:
         return result
     feedback = f"{left_out[:MAX_FEEDBACK]}\n\n{result.feedback}".strip()
@@ -125,7 +134,9 @@ def grade_stage(folder: Folder, number: int, seed: int, limits: Limits) -> Resul
     )
 
 
-def _in_own_process(folder: Folder, number: int, seed: int, limits: Limits) -> Result:
+def _in_own_process(
+    folder: Folder, number: int, seed: int, limits: Limits, stop: Event
+) -> Result:
     """Return the last result that the process sends, and why it ended if too early."""
     context = multiprocessing.get_context("spawn")
     receiver, sender = context.Pipe(duplex=False)
@@ -136,13 +147,15 @@ def _in_own_process(folder: Folder, number: int, seed: int, limits: Limits) -> R
     deadline = monotonic() + limits.real_seconds
     result = None
     try:
-        while receiver.poll(max(0, deadline - monotonic())):
+        while monotonic() < deadline and not stop.is_set():
+            if not receiver.poll(POLL_SECONDS):
+                continue
             message = receiver.recv_bytes()
             if result and not message:
                 return result
-            result = Result(*json.loads(message))
+            result = Result(*map(str, json.loads(message)))
         outcome, reason = "timed out", f"real-time limit of {limits.real_seconds:g} s"
-    except (EOFError, OSError):
+    except (EOFError, OSError, TypeError, ValueError):  # Or it has sent nonsense.
         process.join(EXIT_SECONDS)
         outcome, reason = _ending(process.exitcode, limits)
     finally:
@@ -223,10 +236,9 @@ def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
     try:
         solution = folder.load_solution()
     except ProjectError as error:
-        review = reached_limit(error)
-        is_absent = not (folder.path / SOLUTION).is_file()
-        if is_absent or isinstance(error.__cause__, MISSING):
-            review = "a module or a file is missing"
+        review = reached_limit(error) if (folder.path / SOLUTION).exists() else MISSING
+        if not review and isinstance(error.__cause__, Exception):
+            review = NOT_LOADED  # It may have been written for a newer Python.
         yield Result("not loaded", str(error), review=review)
         return
     project = folder.project
