@@ -21,6 +21,7 @@ from lessons.projects.misuse import misuses
 from lessons.projects.project import NAMES
 from lessons.projects.report import report as report_of
 from lessons.projects.watching import watch
+from lessons.viz.html_helpers import STILL_NOTE
 from tests.projects.mistakes.mistake import changed_reference, changed_second
 from tests.source import ROOT
 
@@ -313,7 +314,8 @@ def test_a_passing_run_can_be_watched(folder: Path) -> None:
     )
     (folder / "mine.py").write_text("STEP = 1")
     assert check("--seed", "0", "--watch") == 0
-    assert watch(folder).html() in (folder / "run.html").read_text("utf-8")
+    player = watch(folder).html().replace(STILL_NOTE, "")
+    assert player in (folder / "run.html").read_text("utf-8")
     (folder / "mine.py").write_text("STEP = None")
     assert "TypeError" in watch(folder).html()
     with pytest.raises(ValueError, match="stage"):

@@ -17,6 +17,7 @@ from threading import Thread
 import pytest
 
 from lessons.classroom import browser_limits
+from tests.page.browser.conftest import needs_python
 from tests.page.inside import ROOT
 from tools import site as builder
 from tools.live import archive, core, lite, lock, packages
@@ -236,8 +237,8 @@ def test_installing_node_outdates_only_the_bytecode(
     assert [key for key in before if before[key] != after[key]] == ["bytecode"]
 
 
-def test_jupyterlite_does_not_ship_the_extensions_of_nbgrader(tmp_path: Path) -> None:
-    lite.copy_extensions(tmp_path)
-    names = {path.parent.name for path in tmp_path.rglob("package.json")}
-    assert "anywidget" in names
-    assert not {"nbgrader", "lab-extension"} & names
+def test_jupyterlite_ships_only_the_extensions_that_we_name(site: Path) -> None:
+    needs_python(site)
+    shipped = (site / "lite/extensions").rglob("package.json")
+    names = {path.parent.name for path in shipped if (path.parent / "static").is_dir()}
+    assert names == {path.name for path in lite.EXTENSIONS}

@@ -167,9 +167,10 @@ def test_the_wheel_keeps_our_pictures_and_leaves_other_notebooks_alone(
         page.locator(".jp-MarkdownViewer").get_by_text("Glossary").first.wait_for()
 
         foreign = foreign_notebook()
+        cells = "jupyterapp.shell.currentWidget.context.model.cells"
         (home / "foreign.ipynb").write_text(json.dumps(foreign), "utf8")
         student = Student(page, f"{address}/lab/tree/foreign.ipynb?reset")
-        student.panel("context.model.cells.get(1).trusted = true")
+        page.evaluate(f"{cells}.get(1).trusted = true")
         student.command("notebook:run-cell")
         expect(page.locator(".widget-label", has_text=SAVED_WIDGET)).to_be_visible()
         expect(student.outputs(".lesson-task")).not_to_have_css(*STYLED)
