@@ -185,7 +185,11 @@ def test_waiting_counts_only_against_the_longer_limit(
 
 @posix
 @pytest.mark.extended
-def test_ctrl_c_stops_a_sleeping_stage_and_its_children(tmp_path: Path) -> None:
+@pytest.mark.parametrize("name", ["SIGINT", "SIGTERM", "SIGHUP"])
+def test_a_signal_stops_a_sleeping_stage_and_its_children(
+    name: str, tmp_path: Path
+) -> None:
+    number = signal.Signals[name]
     pipe, scratch = tmp_path / "pipe", tmp_path / "scratch"
     os.mkfifo(pipe)
     scratch.mkdir()
@@ -200,12 +204,12 @@ def test_ctrl_c_stops_a_sleeping_stage_and_its_children(tmp_path: Path) -> None:
             [sys.executable, "-m", "lessons", *command.split()],
             cwd=tmp_path,
             env=os.environ | {"TMPDIR": str(scratch)},
-            preexec_fn=lambda: signal.signal(signal.SIGINT, signal.SIG_DFL),
+            preexec_fn=lambda: signal.signal(number, signal.SIG_DFL),
         ) as grader,
         pipe.open() as output,
     ):
         assert output.readline() == "started\n"
-        grader.send_signal(signal.SIGINT)
+        grader.send_signal(number)
         assert output.read() == ""  # The pipe ends once all its writers are gone.
     assert grader.returncode == 130 and not list(scratch.iterdir())
 
@@ -294,6 +298,23 @@ def test_each_row_names_its_student(course: Path, students: dict[str, str]) -> N
     rows = graded(*students)
     assert [row["student"] for row in rows] == list(students.values())
     assert {row["review"] for row in rows} == {"stage 1: why"}
+
+
+@posix
+def test_grading_under_nohup_outlives_its_terminal(
+    course: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    def hang_up(*_: object) -> Result:
+        os.kill(os.getpid(), signal.SIGHUP)
+        return Result(PASSED)
+
+    monkeypatch.setattr(grading, "_in_own_process", hang_up)
+    Folder.create("lsm", course / "ann")
+    previous = signal.signal(signal.SIGHUP, signal.SIG_IGN)
+    try:
+        assert graded("ann")[0]["total"] == "1"
+    finally:
+        signal.signal(signal.SIGHUP, previous)
 
 
 @posix

@@ -4,9 +4,10 @@ import csv
 import os
 import re
 import signal
+import sys
 from collections import Counter
-from collections.abc import Iterable
-from contextlib import chdir, closing, suppress
+from collections.abc import Iterable, Iterator, Sequence
+from contextlib import ExitStack, chdir, contextmanager, suppress
 from importlib import import_module
 from math import isnan
 from pathlib import Path
@@ -42,6 +43,9 @@ project = Typer(help="Build a system yourself, in checked stages.")
 NBGRADER_FOLDER = "submitted"  # It has a folder STUDENT/ASSIGNMENT for each submission.
 # A spreadsheet may also start a new cell after a semicolon or a tab.
 FORMULA_START = re.compile(r"(^|[;\t])(?=\s*[-+=@])")
+ENDINGS = [signal.SIGINT]
+if sys.platform != "win32":
+    ENDINGS += [signal.SIGTERM, signal.SIGHUP]
 
 Seeds = Annotated[
     int | None,
@@ -265,6 +269,20 @@ def _fail(
         echo(f"Watch:     This run is too long to play ({len(small.trace):,} events).")
 
 
+@contextmanager
+def _interrupted_by(endings: Sequence[int], resources: ExitStack) -> Iterator[None]:
+    """Treat these signals as Ctrl-C, and ignore them while closing ``resources``."""
+    with resources:
+        for number in endings:
+            previous = signal.signal(number, signal.default_int_handler)
+            resources.callback(signal.signal, number, previous)
+        try:
+            yield
+        finally:
+            for number in endings:  # A second Ctrl-C must not leave processes behind.
+                signal.signal(number, signal.SIG_IGN)
+
+
 @project.command()
 @with_exit_code
 def run(
@@ -290,19 +308,15 @@ def run(
             folder.load_solution()  # The data stays if the solution cannot be loaded.
     live = import_module(f"lessons.projects.{folder.name}.live")
     prompt: Prompt = live.PROMPT(folder, timeout, main)
-    endings = (signal.SIGINT, signal.SIGTERM, signal.SIGHUP)
-    with chdir(folder.path), prompt.resources, suppress(KeyboardInterrupt):
-        for number in endings:
-            previous = signal.signal(number, signal.default_int_handler)
-            prompt.resources.callback(signal.signal, number, previous)
-        try:
-            with usage_errors(LessonsError, OSError):
-                prompt.claim_data(fresh)
-                prompt.open()
-            prompt.cmdloop("Type help to list the words, and quit to stop.")
-        finally:
-            for number in endings:  # A second Ctrl-C must not leave processes behind.
-                signal.signal(number, signal.SIG_IGN)
+    with (
+        chdir(folder.path),
+        suppress(KeyboardInterrupt),
+        _interrupted_by(ENDINGS, prompt.resources),
+    ):
+        with usage_errors(LessonsError, OSError):
+            prompt.claim_data(fresh)
+            prompt.open()
+        prompt.cmdloop("Type help to list the words, and quit to stop.")
     return Exit.OK
 
 
@@ -349,7 +363,11 @@ def grade(
         for home, path in zip(homes, submissions, strict=True)
     ]
     graded = grade_all(folders, list(worth), seed, limits, jobs)
-    with usage_errors(OSError), closing(graded):
+    # Under nohup, grading goes on after its terminal has closed.
+    endings = [each for each in ENDINGS if signal.getsignal(each) != signal.SIG_IGN]
+    resources = ExitStack()
+    with usage_errors(OSError), _interrupted_by(endings, resources):
+        resources.callback(graded.close)
         _write_grades(find(name), students, graded, worth, table)
     return Exit.OK
 
