@@ -7,11 +7,6 @@ from collections.abc import Mapping
 from lessons.viz.draw import Arrow, Box, Column, Content, Figure, Plot, Row, Series
 
 
-def counted(rows: int) -> str:
-    """Return a number of rows in words, such as "1 row"."""
-    return "1 row" if rows == 1 else f"{rows:,} rows"
-
-
 def branch(box: Box, key: str, subtrees: Mapping[str, Content]) -> Content:
     """Draw an operator above its inputs, which are given by the keys of their roots."""
     if not subtrees:

@@ -19,6 +19,7 @@ from lessons.lab import (
     ask,
 )
 from lessons.minimal.hash_ring import Ring, stable_hash
+from lessons.node.plain_data import counted
 from lessons.partitioning.hash_ring.hashing import RING_SIZE
 from lessons.partitioning.hash_ring.study.checks.invariants import (
     distinct_replicas,
@@ -123,14 +124,14 @@ class RingBoard(Board):
 
     def ask_set_vnodes(self, vnodes: int = 16) -> None:
         """Change the number of virtual nodes per unit of weight."""
-        text = f"Each node now has {_counted(vnodes, 'token')} per unit of weight"
+        text = f"Each node now has {counted(vnodes, 'token')} per unit of weight"
         self._apply(replace(self.cluster, vnodes=vnodes), text, *self.cluster.running)
 
     def ask_set_replicas(self, replicas: int = 2) -> None:
         """Change the replication factor."""
         possible = min(replicas, len(self.cluster.running))
         keys = "surviving key" if self.change.lost else "key"
-        text = f"Each {keys} now has {_counted(possible, 'replica')}"
+        text = f"Each {keys} now has {counted(possible, 'replica')}"
         self._apply(replace(self.cluster, replicas=replicas), text)
 
     def ask_look_up(self, key: str) -> None:
@@ -210,7 +211,7 @@ class RingBoard(Board):
         moved = "keys move between nodes that have not changed"
         shared = "some keys have two replicas in one"
         lost = len(self.change.lost)
-        loss = f". No running node has the data of {_counted(lost, 'key')}" * bool(lost)
+        loss = f". No running node has the data of {counted(lost, 'key')}" * bool(lost)
         return [
             InvariantStatus.of(monotone, is_monotone, moved),
             InvariantStatus.of(distinct_replicas, are_distinct, f"{shared} node{loss}"),
@@ -224,10 +225,6 @@ class RingBoard(Board):
         return Picture(sketch, alt, self.summary, tone)
 
 
-def _counted(count: int, noun: str) -> str:
-    return f"{count} {noun}{'s' * (count != 1)}"
-
-
 def _consequences(change: Change) -> str:
     """Say which keys a change moves or loses, and what hash % N would have done."""
     sources = sorted({source for source, _ in change.moves.values()})
@@ -237,15 +234,15 @@ def _consequences(change: Change) -> str:
         way = f" from {', '.join(sources)} to {', '.join(targets)}"
         verb = "reassigns" if change.lost else "moves"
         way *= set(sources).isdisjoint(targets)
-        text = f"This {verb} {_counted(len(change.moves), 'key')}{way}."
+        text = f"This {verb} {counted(len(change.moves), 'key')}{way}."
     if change.lost:
-        lost = _counted(len(change.lost), "key")
+        lost = counted(len(change.lost), "key")
         text = f"{text} No running node has the data of {lost}"
         if change.failed and change.before.replicas == 1:
             return f"{text}: there was only one copy. Undo, and try 2 replicas."
         return f"{text}."
     if doubled := sum(len(set(nodes)) < len(nodes) for nodes in change.after.holders):
-        return f"{text} For {_counted(doubled, 'key')}, two replicas share a node."
+        return f"{text} For {counted(doubled, 'key')}, two replicas share a node."
     if change.failed:
         return f"{text} Nothing is lost: the surviving replicas are copied at once."
     if change.is_comparable:
