@@ -11,10 +11,11 @@ from lessons.lab import chapters, find
 from lessons.lab.api import LabApi
 from tests.effort import sampled
 from tests.lab.browser.conftest import Visit
-from tests.lab.browser.visitor import Visitor
+from tests.lab.browser.visitor import OVERFLOW, Visitor
 from tests.lab.scripted_session import MAIN_LABS
 
 RING = "partitioning/hash_ring"
+LONGEST_LABELS = ("dataflow/event_processing", "replication/sketches")
 SLOW_START = """() => {
     LessonPython.start = () => new Promise((done) => window.go = done);
 }"""
@@ -190,6 +191,16 @@ def test_a_short_window_hides_no_part_of_the_picture(visit: Visit, name: str) ->
     reader.press("Expand")
     assert reader.hidden_pixels() <= 1
     reader.press("Close")
+
+
+@pytest.mark.parametrize("name", sampled(chapters(), LONGEST_LABELS))
+def test_a_label_fits_its_button_in_the_bar(visit: Visit, name: str) -> None:
+    reader = visit(find(name))
+    parts = reader.lab.locator(".ll-bar, .ll-buttons > button")
+    cut = f"all => all.filter(it => ({OVERFLOW})(it) > 1).map(it => it.innerText)"
+    for width in (1366, 754, 320):  # At 754, the bar only just keeps its single row.
+        reader.resize(width, 800)
+        assert parts.evaluate_all(cut) == [], width
 
 
 def test_choosing_a_challenge_does_not_scroll_the_page(visit: Visit) -> None:
