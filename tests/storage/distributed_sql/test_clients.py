@@ -54,6 +54,8 @@ def test_a_timestamp_keeps_its_type_on_the_way_to_the_server() -> None:
     text, noon = "SELECT coalesce($1, DATE '2024-01-01')", datetime(2024, 5, 1, 12)
     assert sql.wait(session.run(text, noon)).rows == ((str(noon),),)
     assert sql.wait(session.describe(text, noon)).types == ("DATETIME",)
+    on_catalog = "SELECT COALESCE(?, '2000-01-01') FROM pg_catalog.pg_class"
+    assert sql.wait(session.describe(on_catalog, noon)).types == ("DATETIME",)
 
 
 def test_error_raised_at_a_shard_keeps_its_class() -> None:

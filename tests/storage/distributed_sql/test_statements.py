@@ -388,3 +388,19 @@ def test_client_moves_to_a_sql_server_that_can_reach_the_shard() -> None:
     sql = Bench(servers=("n1", "n2"))
     sql.sim.faults.cut("n1", "s1")
     assert sql.wait(sql.db.run(AUDIT)).rows == ((200,),)
+
+
+@pytest.mark.parametrize("int_size", [4, 8])
+def test_every_plan_knows_the_types_of_the_parameters(int_size: int) -> None:
+    sql = Bench()
+    sql("alice", f"SET default_int_size = {int_size}")
+    sql("alice", "CREATE TABLE job (id INTEGER PRIMARY KEY, due TIMESTAMP)")
+    sql("alice", "INSERT INTO job VALUES (1, '2024-05-02 08:00:00')")
+    where = "WHERE due >= COALESCE(?, '2000-01-01')"
+    for text in (
+        f"SELECT id FROM job {where}",
+        f"SELECT id FROM job {where} LIMIT 1 FOR UPDATE",
+        f"UPDATE job SET due = due {where} RETURNING id",
+        f"DELETE FROM job {where} RETURNING id",
+    ):
+        assert sql("alice", text, datetime(2024, 5, 1)) == ((1,),)

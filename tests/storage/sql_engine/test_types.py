@@ -21,6 +21,7 @@ from lessons.storage.sql_engine import (
 )
 from lessons.storage.sql_engine.study.checks.scenarios import new_database
 from lessons.storage.storage_engine import Engine
+from tests.generated import generated, sentences
 
 DECIMALS = st.decimals(allow_nan=False, allow_infinity=False)
 
@@ -43,7 +44,7 @@ def texts(result):
 
 
 @pytest.mark.extended
-@settings(max_examples=100, deadline=None, derandomize=True)
+@settings(max_examples=100, deadline=None)
 @given(DECIMALS, DECIMALS)
 def test_decimal_keys_preserve_order_and_scale(a, b):
     (decoded, after) = decode_key(encode_key(a, "next"))
@@ -262,3 +263,32 @@ def test_a_typed_parameter_still_adapts_to_a_key(db):
             db.run(f"SELECT * FROM k WHERE {condition}", 2).count == db.rows_read == 1
         )
     assert db.run("SELECT * FROM t WHERE id = ?", 2**70).count == 0
+
+
+INTEGER_ARITHMETIC = {
+    "integer": ["id", "(<integer> <operator> $1)", "($1 <operator> <integer>)"],
+    "operator": list("+-*/%"),
+    "whole": [
+        "(<integer> / $1)",
+        "($1 / <integer>)",
+        "(<whole> <operator> <integer>)",
+        "abs(<whole>)",
+        "(-<whole>)",
+    ],
+    "mixed": [
+        "price <operator> <whole>",
+        "<whole> <operator> price",
+        "price * (<whole> * 1.5)",
+        "price < <whole>",
+        "coalesce(<whole>, price)",
+        "CASE WHEN id = 1 THEN price ELSE <whole> END",
+    ],
+}
+
+
+@generated(40)
+@given(sentences(INTEGER_ARITHMETIC, "<mixed>"), st.integers(2, 7))
+def test_integer_division_stays_whole_beside_numeric(db, expression, number):
+    query = f"SELECT {expression} FROM t"
+    expected = db.run(query.replace("$1", str(number))).rows
+    assert db.run(query, str(number)).rows == db.run(query, number).rows == expected

@@ -48,7 +48,7 @@ def rank(value: Any) -> tuple[Any, ...]:
     return KINDS.index(type(value)), is_nan, 0 if value is None or is_nan else value
 
 
-@settings(max_examples=150, deadline=None, derandomize=True)
+@settings(max_examples=150, deadline=None)
 @given(st.lists(SCALARS, max_size=3), st.lists(SCALARS, max_size=3))
 def test_key_encoding_preserves_order_and_round_trips(
     one: list[object], other: list[object]

@@ -21,7 +21,6 @@ from lessons.storage.sql_engine import (
     as_sql_errors,
     bind_parameters,
     count_parameters,
-    declare_parameters,
     decode_key,
     encode_key,
     execute_statement,
@@ -92,11 +91,14 @@ def prepare_query(query: Select, schema: Schema) -> PreparedQuery:
 def execute_distributed(
     statement: Statement, values: Sequence[object], schema: Schema, now: float
 ) -> Execution:
-    """Like ``execute_statement``, but push more of a query's work to the shards."""
+    """Like ``execute_statement``, but push more of a query's work to the shards.
+
+    The statement must have been through ``declare_parameters``.
+    """
     if not isinstance(statement, Select) or statement.lock:
         rules = WRITE_RULES if isinstance(statement, Update | Delete) else RULES
         return (yield from execute_statement(statement, values, schema, rules, now))
-    prepared = prepare_query(declare_parameters(statement, values), schema)
+    prepared = prepare_query(statement, schema)
     check_parameters(prepared.parameters, values)
     if prepared.point_get:
         return (yield from prepared.point_get.execute(values))
