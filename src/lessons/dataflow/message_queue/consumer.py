@@ -183,7 +183,8 @@ class Consumer:
         Tries each partition at least once, and returns nothing after ``wait`` seconds.
 
         Raises:
-            OffsetOutOfRange: ``seek`` moved the position beyond the end of the log.
+            OffsetOutOfRange: The position is beyond the end of the log, because of
+                ``seek`` or, briefly, because the topic has been recreated.
         """
         check_seconds("wait", wait, 0, MAX_VALUE)
         deadline = self.node.monotonic + wait

@@ -30,9 +30,10 @@ class TopicSettings:
         min_insync_replicas: The smallest ISR that accepts writes with ``ACKS_ALL``.
         max_record_bytes: The size limit of a record.
         retention_bytes: Old segments are deleted beyond this size. 0 means no limit.
-        retention_ms: Segments are deleted at this age. 0 means no limit.
+        retention_ms: Segments other than the newest are deleted once their latest
+            record has this age. 0 means no limit.
         segment_bytes: The size at which a new segment starts.
-        segment_ms: The age at which a new segment starts.
+        segment_ms: The age from which the next write starts a new segment.
         compact: Whether to keep each key's latest value instead of applying retention.
         delete_retention_ms: How long compaction keeps tombstones. They are kept for
             longer while a replica is out of sync.
