@@ -3,6 +3,7 @@
 import gc
 import runpy
 import sys
+from tempfile import TemporaryFile
 from typing import Any
 
 # Imports and simulations allocate millions of long-lived objects, which the garbage
@@ -11,8 +12,14 @@ GC_THRESHOLD = 50_000
 
 
 def use_for_nbval() -> None:
-    """Make ``--nbval-current-env`` start its kernels through this file."""
+    """Give nbval's kernels reserved ports, and say why one of them fails to start.
+
+    With ``--nbval-current-env``, they also start through this file.
+    """
     import nbval.kernel
+    import pytest
+
+    from tools.notebooks.kernels import reserved_ports
 
     class SpecManager(nbval.kernel.NbvalKernelspecManager):
         def get_kernel_spec(self, kernel_name: str) -> Any:
@@ -24,8 +31,23 @@ def use_for_nbval() -> None:
 
     manager = nbval.kernel.KernelManager
     nbval.kernel.KernelManager = lambda kernel_name, **_: manager(
-        kernel_name=kernel_name, kernel_spec_manager=SpecManager()
+        kernel_name=kernel_name,
+        kernel_spec_manager=SpecManager(),
+        config=reserved_ports(),
     )
+    start = nbval.kernel.start_new_kernel
+
+    def start_or_explain(*, stderr: Any, **options: Any) -> Any:
+        stderr.close()  # nbval has opened the null device.
+        with TemporaryFile("w+", encoding="utf8", errors="replace") as errors:
+            try:
+                return start(stderr=errors, **options)
+            except RuntimeError as error:
+                errors.seek(0)
+                reason = f"{error}. Its error output:\n{errors.read()}"
+        pytest.fail(reason, pytrace=False)  # Every cell repeats it, so keep it short.
+
+    nbval.kernel.start_new_kernel = start_or_explain
 
 
 if __name__ == "__main__":

@@ -14,6 +14,7 @@ import nbformat
 from nbclient import NotebookClient
 
 from tests.projects.mistakes.mistake import changed_reference
+from tools.notebooks.kernels import reserved_ports
 
 ROOT = Path(__file__).resolve().parents[1]
 NOTEBOOKS = (
@@ -29,7 +30,9 @@ def run_notebook(name: str, folder: Path) -> None:
     """Run all cells, and raise the error of the first one that fails."""
     path = shutil.copy(ROOT / "notebooks" / f"{name}.ipynb", folder)
     notebook = nbformat.read(path, as_version=4)
-    client = NotebookClient(notebook, timeout=TIMEOUT, startup_timeout=TIMEOUT)
+    client = NotebookClient(
+        notebook, config=reserved_ports(), timeout=TIMEOUT, startup_timeout=TIMEOUT
+    )
     client.execute(cwd=str(folder))
 
 

@@ -30,6 +30,7 @@ from lessons.cli import main
 from tests import teaching_guide
 from tests.processes import COMMAND_TIMEOUT
 from tests.source import ROOT
+from tools.notebooks.kernels import reserved_ports
 
 pytestmark = pytest.mark.extended
 
@@ -159,6 +160,7 @@ def configure(folder: Path, course: Path) -> None:
     config = config.replace("/srv/nbgrader", str(course))
     config += f"c.Exchange.cache = {str(course / 'cache')!r}\n"
     config += "c.Execute.timeout = 300\n"
+    config += f"c.KernelManager.update({reserved_ports().KernelManager})\n"
     (folder / "nbgrader_config.py").write_text(config)
 
 

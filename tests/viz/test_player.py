@@ -19,6 +19,7 @@ from lessons.viz import compare, play, widget
 from lessons.viz.bundle import script
 from tests.processes import COMMAND_TIMEOUT
 from tests.viz.runs import chatter, everything, lost_update, spoken
+from tools.notebooks.kernels import reserved_ports
 
 EVIL = """</script></pre><img src=x onerror="alert(1)"> & ' " <!-- \x00 \ud800"""
 
@@ -236,7 +237,10 @@ def test_in_a_running_kernel_a_cell_gets_all_three_forms() -> None:
     notebook = nbformat.v4.new_notebook(cells=[nbformat.v4.new_code_cell(CELL)])
     root = str(Path(__file__).parents[2])
     done = nbclient.NotebookClient(
-        notebook, timeout=60, resources={"metadata": {"path": root}}
+        notebook,
+        config=reserved_ports(),
+        timeout=60,
+        resources={"metadata": {"path": root}},
     ).execute()
     data = done.cells[0].outputs[0].data
     player = play(lost_update(), caption="Two clerks.")

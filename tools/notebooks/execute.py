@@ -22,6 +22,7 @@ from tools.notebooks.files import (
     source_of,
     write,
 )
+from tools.notebooks.kernels import reserved_ports
 from tools.notebooks.links import expand
 from tools.notebooks.listings import minimal_of, refresh, selector_of
 from tools.notebooks.normal import normalise
@@ -103,6 +104,7 @@ def execute(notebook: Notebook, folder: Path) -> Notebook:
     work = nbformat.reads(json.dumps(notebook), as_version=4)  # type: ignore[no-untyped-call]
     client = NotebookClient(
         work,
+        config=reserved_ports(),
         timeout=TIMEOUT,
         # Else an output that a busy machine sends 4 s late is dropped without an error.
         iopub_timeout=TIMEOUT,

@@ -11,6 +11,7 @@ from playwright.sync_api import expect
 
 from tests.page.browser.reader import Reader
 from tests.page.inside import ROOT
+from tools.notebooks.kernels import reserved_ports
 
 if TYPE_CHECKING:
     from playwright.sync_api import Page
@@ -56,7 +57,7 @@ def test_the_downloaded_notebook_has_the_edits_and_runs(student: QuorumsReader) 
     edited = [n for n, cell in enumerate(mine.cells) if cell != book.cells[n]]
     assert [mine.cells[n].outputs for n in edited] == [[], []]
     del mine.cells[edited[-1] + 1 :]
-    NotebookClient(mine, timeout=300).execute()
+    NotebookClient(mine, config=reserved_ports(), timeout=300).execute()
     assert mine.cells[-1].outputs[0].text.startswith("Edited. ")
 
 
