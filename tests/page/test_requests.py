@@ -20,7 +20,7 @@ def ask() -> Iterator[Callable[..., dict[str, Any]]]:
     answer = create_handler()
 
     def asked(
-        request: object, on_progress: Callable[[str], bool] = lambda text: False
+        request: object, on_progress: Callable[[str], None] = lambda text: None
     ) -> dict[str, Any]:
         text = request if isinstance(request, str) else json.dumps(request)
         reply = json.loads(asyncio.run(answer(text, on_progress)))
@@ -86,21 +86,13 @@ def test_invalid_json_gets_an_error_reply(ask: Callable[..., dict[str, Any]]) ->
     assert ask("{")["problem"]["name"] == "JSONDecodeError"
 
 
-def test_the_progress_callback_can_stop_a_cell(
+def test_the_progress_callback_gets_what_a_slow_cell_prints(
     ask: Callable[..., dict[str, Any]],
 ) -> None:
-    source = (
-        "import time\nfor each in range(50):\n    time.sleep(0.02)\n    print(each)"
-    )
+    source = "import time\ntime.sleep(0.11)\nprint(6 * 7)"
     updates: list[str] = []
-
-    def stop(update: str) -> bool:
-        updates.append(update)
-        return True
-
-    reply = ask({"kind": "run", "payload": {"cell": 1, "source": source}}, stop)
-    assert reply["answer"]["outputs"][-1]["ename"] == "Stopped"
-    assert len(updates) == 1
+    ask({"kind": "run", "payload": {"cell": 1, "source": source}}, updates.append)
+    assert "42" in updates[0]
 
 
 def test_an_interrupt_outside_the_cell_gets_an_error_reply(

@@ -8,7 +8,7 @@ time. The same code runs in ordinary CPython:
 >>> main = sys.modules["__main__"]  # create_handler() replaces this module.
 >>> answer = create_handler()
 >>> request = {"kind": "run", "payload": {"cell": 1, "source": "1 + 1"}}
->>> reply = asyncio.run(answer(json.dumps(request), lambda update: False))
+>>> reply = asyncio.run(answer(json.dumps(request), lambda update: None))
 >>> json.loads(reply)["answer"]["outputs"]
 [{'output_type': 'execute_result', 'data': {'text/plain': '2'}}]
 >>> sys.modules["__main__"] = main
@@ -18,6 +18,6 @@ is the worker itself, and the modules in ``js`` (``run.js``) make cells editable
 """
 
 from lessons.page.cells import Cells
-from lessons.page.requests import BadRequest, Stopped, create_handler
+from lessons.page.requests import BadRequest, create_handler
 
-__all__ = ["BadRequest", "Cells", "Stopped", "create_handler"]
+__all__ = ["BadRequest", "Cells", "create_handler"]

@@ -3,12 +3,11 @@
 from __future__ import annotations
 
 import sys
-from collections.abc import Awaitable, Callable, Mapping
+from collections.abc import Callable, Mapping
 from importlib.machinery import ModuleSpec
-from typing import Any
 from zipimport import zipimporter
 
-from lessons.page.requests import create_handler
+from lessons.page.requests import JsonHandler, create_handler
 
 
 class WheelFinder:
@@ -37,28 +36,10 @@ class WheelFinder:
         return zipimporter(wheel).find_spec(name)
 
 
-def serve(
-    wheels: Mapping[str, str], download: Callable[[str], str]
-) -> Callable[[str, Callable[[str], Any]], Awaitable[str]]:
-    """Return the request handler for the worker. Needs Pyodide.
+def serve(wheels: Mapping[str, str], download: Callable[[str], str]) -> JsonHandler:
+    """Return the request handler for the worker.
 
     The arguments are those of :class:`WheelFinder`.
-
-    The handler's second argument is a JavaScript function that receives progress
-    updates, and returns a promise of whether the reader wants to stop. Python can only
-    wait for that promise in browsers with JavaScript Promise Integration; elsewhere the
-    request runs to completion.
     """
-    from pyodide.ffi import can_run_sync, run_sync
-
     sys.meta_path.append(WheelFinder(wheels, download))
-    answer = create_handler()
-
-    async def handle(request: str, send_progress: Callable[[str], Any]) -> str:
-        def should_stop(text: str) -> bool:
-            promise = send_progress(text)
-            return bool(run_sync(promise)) if can_run_sync() else False
-
-        return await answer(request, should_stop)
-
-    return handle
+    return create_handler()

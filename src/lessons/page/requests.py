@@ -15,10 +15,6 @@ class BadRequest(LessonsError, ValueError):
     """A request is malformed. The message names the invalid part."""
 
 
-class Stopped(LessonsError):
-    """The reader cancelled the request."""
-
-
 class RequestHandler:
     """Handles the requests of one page, and owns its cells' namespace."""
 
@@ -70,7 +66,7 @@ class RequestHandler:
         return await self.cells.run(source, cell, on_progress, above)
 
 
-JsonHandler = Callable[[str, Callable[[str], bool]], Awaitable[str]]
+JsonHandler = Callable[[str, Callable[[str], None]], Awaitable[str]]
 
 
 def create_handler() -> JsonHandler:
@@ -80,16 +76,14 @@ def create_handler() -> JsonHandler:
 
     Returns:
         An async function of a JSON request and a callback. The callback receives
-        progress updates as JSON, and returns True to cancel the request. The function
-        returns JSON with either an ``answer``, or a ``problem`` that has the ``name``
-        and ``text`` of an exception.
+        progress updates as JSON. The function returns JSON with either an ``answer``,
+        or a ``problem`` that has the ``name`` and ``text`` of an exception.
     """
     handler = RequestHandler()
 
-    async def answer(request: str, send_progress: Callable[[str], bool]) -> str:
+    async def answer(request: str, send_progress: Callable[[str], None]) -> str:
         def on_progress(update: dict[str, Any]) -> None:
-            if send_progress(json.dumps(update)):
-                raise Stopped("stopped by the reader")
+            send_progress(json.dumps(update))
 
         try:
             reply = {"answer": await handler.answer(json.loads(request), on_progress)}

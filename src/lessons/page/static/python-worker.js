@@ -2,20 +2,16 @@
  * The page's module worker, loaded by python.js. It starts Pyodide from the site's own files, imports the book's
  * package, and handles opaque JSON requests one at a time.
  *
- * It receives {boot: {folder, pyodide, lock, book, wheels, sizes, bytes}, buffer}, {number, request},
- * {number, packages} and {stop: number}. It sends {loaded}, {ready}, {failed}, {crashed}, {number, update}
+ * It receives {boot: {folder, pyodide, lock, book, wheels, sizes, bytes}, buffer}, {number, request}
+ * and {number, packages}. It sends {loaded}, {ready}, {failed}, {crashed}, {number, update}
  * and {number, answer}.
  */
 
 import { Bytecode, addFiles, fetchBook } from "./python-files.js";
 
-// Without stack switching, Python cannot wait for a message, so stopping a request means interrupting Python.
-const CAN_SUSPEND = "Suspending" in WebAssembly;
-
 const bytecode = new Bytecode();
 let python = null;
 let answer = null; // Python's request handler
-const stopped = new Set(); // the numbers of cancelled requests
 let queue = Promise.resolve();
 
 /** Report the progress of the download. Pyodide has no hook for that, so this wraps the worker's `fetch`. */
@@ -99,15 +95,10 @@ async function load(number, packages) {
   postMessage({ number, answer: JSON.stringify({ answer: packages }) });
 }
 
-/** Handle one request. Progress updates are forwarded, and each returns whether to stop. */
+/** Handle one request, and forward its progress updates. */
 async function serve(number, request) {
-  if (stopped.has(number)) return postMessage({ number, stopped: true });
-  const sendProgress = (text) => {
-    postMessage({ number, update: text });
-    return new Promise((resolve) => setTimeout(() => resolve(stopped.has(number))));
-  };
-  const reply = CAN_SUSPEND ? answer.callPromising(request, sendProgress) : answer(request, sendProgress);
-  postMessage({ number, answer: await reply });
+  const sendProgress = (update) => postMessage({ number, update });
+  postMessage({ number, answer: await answer(request, sendProgress) });
   bytecode.save(python.FS);
 }
 
@@ -117,8 +108,7 @@ self.onmessage = ({ data }) => {
       () => postMessage({ ready: true }),
       (error) => postMessage({ failed: String(error?.message ?? error) }),
     );
-  } else if (data.stop) stopped.add(data.stop);
-  else {
+  } else {
     const failed = (error) => postMessage({ number: data.number, failed: String(error?.message ?? error) });
     const task = data.packages ? () => load(data.number, data.packages) : () => serve(data.number, data.request);
     queue = queue.then(task).catch(failed);

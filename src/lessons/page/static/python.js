@@ -12,7 +12,7 @@
  *   progress             the fraction downloaded, 0 to 1, while "starting"; an event "progress" fires
  *   interruptTimeout     milliseconds to wait for an interrupted request before restarting Python
  *   start()              a promise that Python is ready
- *   request(kind, payload, {onProgress, signal})   a promise of the answer; answers come in the order of requests
+ *   request(kind, payload, {onProgress})   a promise of the answer; answers come in the order of requests
  *   load(names)          packages that do not come with the site, from Pyodide's server: only when the reader has asked
  *   interrupt()          stop the running request; a promise of whether Python had to restart and lost its state
  *   restart()            restart Python; pending requests are rejected, and an event "ended" fires
@@ -100,19 +100,15 @@
       return this.#ask({ packages: names });
     }
 
-    async #ask(message, { onProgress, signal, quiet } = {}) {
+    async #ask(message, { onProgress, quiet } = {}) {
       await this.start();
-      if (signal?.aborted) throw new Stopped("Stopped before it began.");
       const number = (this.#number += 1);
       const answer = new Promise((resolve, reject) => this.#waiting.set(number, { resolve, reject, onProgress, quiet }));
       this.#worker.postMessage({ number, ...message });
       if (!quiet) this.#become("busy");
-      const stop = () => this.#stop(number);
-      signal?.addEventListener("abort", stop, { once: true });
       try {
         return await answer;
       } finally {
-        signal?.removeEventListener("abort", stop);
         this.#waiting.delete(number);
         if (this.state === "busy" && [...this.#waiting.values()].every((each) => each.quiet)) this.#become("ready");
       }
@@ -193,7 +189,7 @@
       return Promise.reject(error);
     }
 
-    #onMessage({ loaded, ready, number = 0, update, answer, stopped, failed, crashed }) {
+    #onMessage({ loaded, ready, number = 0, update, answer, failed, crashed }) {
       const waiting = this.#waiting.get(number);
       if (loaded !== undefined) {
         this.progress = loaded;
@@ -201,16 +197,8 @@
       } else if (update) waiting?.onProgress?.(JSON.parse(update));
       else if (crashed) this.#crash(crashed);
       else if (ready) waiting?.resolve();
-      else if (stopped) waiting?.reject(new Stopped("Stopped before it began."));
       else if (failed) waiting?.reject(new Error(failed));
       else settle(waiting, JSON.parse(answer));
-    }
-
-    async #stop(number) {
-      this.#worker?.postMessage({ stop: number });
-      await this.#settled(number);
-      const running = this.#waiting.keys().next().value;
-      if (running === number) await this.interrupt();
     }
 
     /** Wait for a request's reply, up to a timeout. */
