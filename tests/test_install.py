@@ -284,3 +284,14 @@ def test_make_test_begins_with_its_duration_and_ends_with_a_verdict(
     first, *_, last = capsys.readouterr().out.splitlines()
     assert "minutes" in first and "ONLY=raft ALONE=1" in first
     assert last.startswith(verdict)
+
+
+def test_a_python_that_cannot_look_up_a_chapter_says_which_to_install(
+    monkeypatch: pytest.MonkeyPatch, tmp_path: Path
+) -> None:
+    monkeypatch.setattr(sys, "version_info", (3, 8, 2, "final", 0))
+    monkeypatch.setenv("PATH", str(tmp_path))
+    monkeypatch.setenv("ONLY", "raft")
+    monkeypatch.chdir(ROOT)
+    with pytest.raises(SystemExit, match="Install Python"):
+        make.main(["help"])
