@@ -14,7 +14,7 @@ from hypothesis.internal.conjecture import providers
 
 from tests import kernel, oracles
 from tests.browser import browser, page  # noqa: F401
-from tests.effort import examples
+from tests.effort import LONG, examples
 from tests.tiers import Tiers, file_of
 
 gc.set_threshold(kernel.GC_THRESHOLD)
@@ -24,6 +24,10 @@ settings.register_profile(
     "unhurried",
     settings.default,
     max_examples=min(settings.default.max_examples, examples(100)),
+    # Hypothesis's defaults for the following depend on whether it detects CI.
+    derandomize=not LONG,
+    database=None,
+    print_blob=True,
     deadline=None,
     suppress_health_check=[HealthCheck.too_slow],
 )
@@ -68,7 +72,7 @@ def pytest_addoption(parser: pytest.Parser) -> None:
 def pytest_configure(config: pytest.Config) -> None:
     """Register the plugin that selects tests, and set nbval up."""
     config.pluginmanager.register(Tiers(config))
-    if config.getoption("nbval", False):
+    if config.getoption("nbval", False) or config.getoption("nbval_lax", False):
         import nbval.kernel
 
         # nbval pretty-prints every message from the kernel, even with its debug log

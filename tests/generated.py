@@ -27,7 +27,6 @@ def generated(count: int) -> settings:
     """
     return settings(
         max_examples=count * LONG_FACTOR if LONG else count,
-        derandomize=not LONG,
         database=None,
         phases=[Phase.explicit, Phase.generate],
         suppress_health_check=list(HealthCheck),

@@ -59,6 +59,15 @@ def test_broken(browser): assert False
 def test_generated(browser, value): assert False
 def test_race(): attempt("race")
 """
+RECORDING_EXAMPLES = """
+from hypothesis import given, strategies as st
+
+def test_examples():
+    tried = []
+    given(st.integers())(lambda number: tried.append(number))()
+    with open("examples.txt", "a") as file:
+        print(tried, file=file)
+"""
 CELL = 'import os\nprint("42" if os.environ["INSTALLED"] else "etcd is missing: ...")'
 
 
@@ -187,3 +196,23 @@ def test_no_assertion_accepts_a_missing_library() -> None:
     excuse = re.compile(r"Missing\)\s+or\b|\bor\s+isinstance\(\w+, Missing\)")
     files = Path(__file__).parent.rglob("*.py")
     assert not [file for file in files if excuse.search(file.read_text("utf8"))]
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(("long", "different"), [("", 1), ("1", 3)])
+def test_only_the_long_run_tries_new_examples(
+    project: Path, monkeypatch: pytest.MonkeyPatch, long: str, different: int
+) -> None:
+    for name in set(os.environ) - {"PATH", "HOME", "LD_LIBRARY_PATH"}:
+        monkeypatch.delenv(name)  # Hypothesis detects CI by many variables.
+    (project / "test_b.py").write_text(RECORDING_EXAMPLES)
+    for variables in ({}, {"CI": "true"}, {"CI": "true"}):
+        outcomes(project, "test_b.py", LESSONS_LONG=long, **variables)
+    runs = (project / "examples.txt").read_text().splitlines()
+    assert (len(runs), len(set(runs))) == (3, different)
+
+
+def test_no_test_overrides_whether_its_examples_are_new() -> None:
+    setting = re.compile(r"derandomize\s*=")
+    files = Path(__file__).parent.rglob("*.py")
+    assert not [file for file in files if setting.search(file.read_text("utf8"))]

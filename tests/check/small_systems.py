@@ -16,7 +16,7 @@ from lessons.node import Client, Node, TimedOut, message
 from lessons.sim import DiskModel, Simulation, State
 
 # Fixed seeds and no deadline make these tests independent of the machine's speed.
-SMALL = settings(derandomize=True, deadline=None, max_examples=12, database=None)
+SMALL = settings(deadline=None, max_examples=12, database=None)
 FEW = settings(SMALL, max_examples=5)
 
 NODES = ("a", "b", "c")

@@ -22,14 +22,14 @@ def is_one_minimal(left: list[int], fails: Fails) -> bool:
 
 
 @given(st.integers(0, 40), st.sets(st.integers(0, 39)))
-@settings(derandomize=True, deadline=None)
+@settings(deadline=None)
 def test_exactly_the_necessary_items_remain(size: int, needed: set[int]) -> None:
     needed &= set(range(size))
     assert ddmin(range(size), lambda kept: needed <= set(kept)) == sorted(needed)
 
 
 @given(st.integers(1, 12), st.integers(), st.floats(0.05, 0.95))
-@settings(derandomize=True, deadline=None, max_examples=examples(300))
+@settings(deadline=None, max_examples=examples(300))
 def test_the_result_is_1_minimal_for_any_predicate(
     size: int, seed: int, odds: float
 ) -> None:

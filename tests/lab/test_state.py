@@ -17,9 +17,7 @@ from lessons.lab.state import MAX_JSON, from_text
 from lessons.sim import Action
 from tests.effort import examples
 
-PROPERTY_SETTINGS = settings(
-    derandomize=True, deadline=None, max_examples=examples(60), database=None
-)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=examples(60), database=None)
 WORDS = st.text(max_size=12)
 TIMES = st.floats(0, 60, allow_nan=False)
 ACTIONS = st.one_of(

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from lessons.net.frames import Frames, Oversized, framed
 
-PROPERTY_SETTINGS = settings(derandomize=True, deadline=None, max_examples=200)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=200)
 
 
 @given(st.lists(st.binary(max_size=40)), st.integers())

@@ -152,7 +152,7 @@ json_texts = st.recursive(
 
 @pytest.mark.extended
 @given(st.lists(st.text(max_size=30) | json_texts, max_size=3), st.booleans())
-@settings(derandomize=True, deadline=None, max_examples=200)
+@settings(deadline=None, max_examples=200)
 def test_random_input_never_completes_a_handshake(
     noise: list[str], greeted: bool
 ) -> None:

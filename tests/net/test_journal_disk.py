@@ -71,7 +71,6 @@ ops = st.one_of(
     st.tuples(st.just("sync")),
 )
 LAWS = settings(
-    derandomize=True,
     deadline=None,
     max_examples=40,
     suppress_health_check=[HealthCheck.function_scoped_fixture],

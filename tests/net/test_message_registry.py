@@ -27,7 +27,7 @@ from lessons.net.message_registry import MessageRegistry
 from lessons.node import ImmutableList, Node, ProtocolUsageError, message
 from lessons.node.compact_json import compact
 
-PROPERTY_SETTINGS = settings(derandomize=True, deadline=None, max_examples=200)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=200)
 
 
 class Colour(Enum):

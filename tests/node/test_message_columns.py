@@ -12,7 +12,7 @@ from hypothesis import strategies as st
 from lessons.node import message
 from lessons.node.message_columns import from_columns, to_columns
 
-PROPERTY_SETTINGS = settings(derandomize=True, deadline=None, max_examples=200)
+PROPERTY_SETTINGS = settings(deadline=None, max_examples=200)
 NUMBERS = st.sampled_from([0, 1, True, False, 0.0, -0.0, 1.0, 2**70])
 
 

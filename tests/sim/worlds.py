@@ -26,7 +26,6 @@ from lessons.trace import Changed, Delivered, Dropped, Faulted, Noted, Trace
 
 # Deterministic examples, half as many as usual, and no deadline.
 PROPERTY_SETTINGS = settings(
-    derandomize=True,
     deadline=None,
     max_examples=settings.default.max_examples // 2,
     database=None,

@@ -10,7 +10,7 @@ from hypothesis import strategies as st
 
 from lessons.agreement.raft import ClusterConfiguration
 
-EXHAUSTIVE = settings(derandomize=True, deadline=None, max_examples=100, database=None)
+EXHAUSTIVE = settings(deadline=None, max_examples=100, database=None)
 NAMES = [f"n{number}" for number in range(1, 8)]
 groups = st.sets(st.sampled_from(NAMES), min_size=1).map(
     lambda group: tuple(sorted(group))

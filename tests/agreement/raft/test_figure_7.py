@@ -87,7 +87,7 @@ def forks(draw: st.DrawFn) -> tuple[list[int], list[int], list[int]]:
 
 @pytest.mark.extended
 @given(forks())
-@settings(derandomize=True, deadline=None, max_examples=100, database=None)
+@settings(deadline=None, max_examples=100, database=None)
 def test_repair_takes_one_round_trip_per_conflicting_term(
     fork: tuple[list[int], ...],
 ) -> None:

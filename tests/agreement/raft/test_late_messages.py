@@ -14,7 +14,7 @@ from lessons.agreement.raft.messages import (
 from lessons.agreement.raft.study.checks.audit import Ledger
 from tests.agreement.raft.stage import Stage, append, entries, piece
 
-RANDOM = settings(derandomize=True, deadline=None, max_examples=50, database=None)
+RANDOM = settings(deadline=None, max_examples=50, database=None)
 
 #: The leader of term 4 has committed the first three entries of the leader of term 2,
 #: and replaced the rest.

@@ -5,7 +5,7 @@ from __future__ import annotations
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from lessons.agreement.transactions import BadTransaction, Inbox, Outbox, Saga, SagaStep
@@ -13,7 +13,6 @@ from lessons.agreement.transactions.study.checks.invariants import ExactlyOnce
 from lessons.agreement.transactions.study.checks.workload import Shop, Warehouse
 from lessons.node import deep_copy
 from lessons.sim import Link, LogNormal, Nemesis, Simulation
-from tests.effort import LONG
 
 TRIP = Saga(
     (
@@ -141,7 +140,6 @@ def test_outbox_and_inbox_survive_serialisation() -> None:
         inbox.first_time(True)
 
 
-@settings(derandomize=not LONG)
 @given(st.lists(st.tuples(st.booleans(), st.integers(1, 4))))
 def test_a_restart_after_any_step_changes_nothing(
     steps: list[tuple[bool, int]],

@@ -49,7 +49,7 @@ def test_lost_update_is_rare_and_reproducible() -> None:
 
 
 @pytest.mark.extended
-@settings(max_examples=60, deadline=None, derandomize=True)
+@settings(max_examples=60, deadline=None)
 @given(
     seed=st.integers(0, 10**9),
     loss=st.floats(0, 0.5),

@@ -38,7 +38,7 @@ MONOTONE = ("ring", "jump", "rendezvous")
 WEIGHTED = ("ring", "ketama", "rendezvous", "maglev", "bounded")
 
 #: The same examples in every run.
-SOME = settings(max_examples=30, derandomize=True, deadline=None, database=None)
+SOME = settings(max_examples=30, deadline=None, database=None)
 MANY = settings(SOME, max_examples=examples(150))
 
 NAMES = [f"n{number}" for number in range(12)]

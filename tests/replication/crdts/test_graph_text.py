@@ -254,7 +254,7 @@ def test_replicas_that_accept_the_same_arbitrary_events_converge() -> None:
             assert shown.setdefault(here, state.value) == state.value, f"seed {seed}"
 
 
-@settings(max_examples=examples(80), deadline=None, derandomize=True)
+@settings(max_examples=examples(80), deadline=None)
 @given(steps=STEPS)
 def test_the_canonical_form_depends_only_on_the_events(steps: list[Step]) -> None:
     group = Group(EgWalkerText).play(steps).settle()
@@ -269,7 +269,7 @@ def test_the_canonical_form_depends_only_on_the_events(steps: list[Step]) -> Non
     assert canonical(strokes) == first
 
 
-@settings(max_examples=examples(80), deadline=None, derandomize=True)
+@settings(max_examples=examples(80), deadline=None)
 @given(steps=STEPS)
 def test_pack_and_unpack_round_trip(steps: list[Step]) -> None:
     group = Group(EgWalkerText).play(steps)

@@ -17,7 +17,7 @@ from lessons.replication.crdts.updates import perform
 from tests.replication.crdts.histories import NAMES, STATES, STEPS, Step, group
 
 EVERY = pytest.mark.parametrize("kind", STATES, ids=lambda kind: kind.kind)
-LAWS = settings(max_examples=30, deadline=None, derandomize=True)
+LAWS = settings(max_examples=30, deadline=None)
 
 
 def joined(*states: Any) -> Any:

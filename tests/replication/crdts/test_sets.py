@@ -168,7 +168,7 @@ def test_a_tagged_set_keeps_tombstones_until_they_are_purged() -> None:
     assert ("alice", 3) in here.tags, "a tag is never used twice"
 
 
-@settings(max_examples=examples(150), deadline=None, derandomize=True)
+@settings(max_examples=examples(150), deadline=None)
 @given(steps=STEPS, purges=st.lists(st.integers(0, 2), max_size=6))
 def test_purging_stable_tombstones_never_changes_the_value(
     steps: list[Step], purges: list[int]

@@ -44,7 +44,7 @@ def met(*states: Any) -> str:
 
 
 @BOTH
-@settings(max_examples=examples(75), deadline=None, derandomize=True)
+@settings(max_examples=examples(75), deadline=None)
 @given(edits=EDITS)
 def test_a_single_replica_behaves_like_a_string(
     kind: type[Text], edits: list[tuple[int, int, str]]
@@ -133,7 +133,7 @@ def test_concurrent_words_at_one_position_do_not_interleave(kind: type[Text]) ->
 
 
 @BOTH
-@settings(max_examples=30, deadline=None, derandomize=True)
+@settings(max_examples=30, deadline=None)
 @given(
     words=st.lists(st.text("abc", min_size=1, max_size=8), min_size=2, max_size=3),
     at=st.integers(0, 4),
@@ -190,7 +190,7 @@ def test_moving_the_cursor_back_can_interleave_words(
 # Both implementations, the same text
 
 
-@settings(max_examples=examples(75), deadline=None, derandomize=True)
+@settings(max_examples=examples(75), deadline=None)
 @given(steps=STEPS)
 def test_both_implementations_match_at_every_step(steps: list[Step]) -> None:
     plain, fast = Group(RgaText), Group(EgWalkerText)
@@ -234,7 +234,7 @@ def test_both_implementations_match_after_long_histories() -> None:
         )
 
 
-@settings(max_examples=examples(50), deadline=None, derandomize=True)
+@settings(max_examples=examples(50), deadline=None)
 @given(steps=STEPS)
 def test_the_strong_list_specification_holds(
     steps: list[Step],
@@ -333,7 +333,7 @@ CLAIMS = st.dictionaries(
 
 
 @pytest.mark.extended
-@settings(max_examples=examples(150), deadline=None, derandomize=True)
+@settings(max_examples=examples(150), deadline=None)
 @given(claims=CLAIMS, data=st.data())
 def test_the_text_depends_only_on_the_set_of_edits(
     claims: dict[Any, Any], data: st.DataObject
@@ -446,7 +446,7 @@ def test_a_tombstone_stays_while_a_character_refers_to_it() -> None:
     assert here.purge(here.checkpoint()) == 2
 
 
-@settings(max_examples=examples(75), deadline=None, derandomize=True)
+@settings(max_examples=examples(75), deadline=None)
 @given(steps=STEPS, more=STEPS, purges=st.lists(st.integers(0, 2), max_size=4))
 def test_purging_does_not_change_later_behaviour(
     steps: list[Step], more: list[Step], purges: list[int]

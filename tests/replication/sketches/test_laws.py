@@ -32,7 +32,7 @@ from lessons.replication.sketches.study.checks.invariants import (
     filled,
 )
 
-SOME = settings(max_examples=30, derandomize=True, deadline=None, database=None)
+SOME = settings(max_examples=30, deadline=None, database=None)
 KINDS: dict[str, Make] = {
     "hyperloglog": partial(HyperLogLog, 6),
     "bloom": partial(BloomFilter, 20),

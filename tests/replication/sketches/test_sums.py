@@ -7,7 +7,7 @@ from math import inf, nan
 from random import Random
 
 import pytest
-from hypothesis import given, settings
+from hypothesis import given
 from hypothesis import strategies as st
 
 from lessons.replication.crdts import BadState, CrdtTypeMismatch, Lattice, dumps, loads
@@ -29,7 +29,6 @@ from lessons.replication.sketches.study.checks.invariants import (
     filled,
 )
 from lessons.sim import Link, Simulation
-from tests.effort import LONG
 
 
 def test_invalid_input_is_rejected_and_changes_nothing() -> None:
@@ -253,7 +252,6 @@ def test_the_order_of_merges_changes_a_t_digest() -> None:
 
 
 @pytest.mark.extended
-@settings(derandomize=not LONG)
 @given(st.lists(st.tuples(st.floats(-1e9, 1e9), st.integers(1, 5)), max_size=8))
 def test_a_weight_equals_as_many_repetitions(entries: list[tuple[float, int]]) -> None:
     sketch = DDSketch()

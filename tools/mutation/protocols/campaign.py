@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import multiprocessing
+import os
 import re
 import sys
 from collections.abc import Collection, Iterable, Iterator
@@ -173,8 +174,9 @@ def _run_tests(campaigns: list[Campaign]) -> None:
     modules = [module for each in campaigns for module in each.module_of.values()]
     sys.meta_path.insert(0, MutatingFinder(modules, switches))
     # Bisection needs the same examples every time, and has no use for shrinking.
+    os.environ.pop("LESSONS_LONG", None)
     phases = (Phase.explicit, Phase.generate)
-    settings.register_profile("mutation", derandomize=True, phases=phases)
+    settings.register_profile("mutation", phases=phases)
     settings.load_profile("mutation")
     files = [file for campaign in campaigns for file in campaign.test_files()]
     files += [ROOT / "tests" / "chapters" / name for name in SHARED_TESTS]
