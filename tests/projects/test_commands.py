@@ -423,11 +423,13 @@ def test_public_and_secret_seeds_are_graded_and_only_public_ones_shown(
     line = "mine = (count"
     changes = {line: f"if {condition}: {mistake}\n        {line}"}
     (tmp_path / "solution.py").write_text(changed_reference("crdt", changes))
-    _, feedback, replay, _ = grade_stage(
+    Folder(tmp_path, "crdt", passed=1).save()
+    _, feedback, replay, review = grade_stage(
         Folder(tmp_path, "crdt"), 1, int(SECRET), Limits()
     )
     assert "unreliable network" in feedback and "lesson-player" in replay
     assert ("check --stage 1 --seed" in feedback) == is_public
+    assert bool(review) == is_public  # The record says nothing about secret seeds.
     for secret in (SECRET[:-3], str(tmp_path)):
         assert secret not in feedback + replay
 

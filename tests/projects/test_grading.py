@@ -1,6 +1,7 @@
 """Grading runs only what can be read, and lists each zero that it cannot vouch for."""
 
 import csv
+import json
 import os
 import py_compile
 import signal
@@ -265,6 +266,99 @@ def test_helpers_run_from_their_source_and_links_are_left_out(tmp_path: Path) ->
     assert found.outcome != PASSED and grading.LEFT_OUT in found.review
 
 
+@pytest.mark.parametrize("marker", ["pyvenv.cfg", "conda-meta/history"])
+def test_a_virtual_environment_is_not_copied(marker: str, tmp_path: Path) -> None:
+    work, copy = tmp_path / "work", tmp_path / "copy"
+    kept = {"solution.py", "venv/mine.py", marker}
+    for name in (*kept, f"any/name/{marker}", "any/name/lib/six.py"):
+        (work / name).parent.mkdir(parents=True, exist_ok=True)
+        (work / name).touch()
+    assert not list(copy_sources(work, copy))
+    files = (each for each in copy.rglob("*") if each.is_file())
+    assert {each.relative_to(copy).as_posix() for each in files} == kept
+
+
+PRINTS = r"""
+import logging, os, sys
+logging.warning("noise \u2192 \ud800")
+for stream in (sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__):
+    print("noise \u2192 \ud800", file=stream, flush=True)
+    stream.buffer.write(b"noise \xff")
+    os.write(stream.fileno(), b"noise")
+    stream.reconfigure(line_buffering=True)
+"""
+
+
+@pytest.mark.extended
+def test_printing_costs_nothing(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, capfd: pytest.CaptureFixture[str]
+) -> None:
+    monkeypatch.setenv("PYTHONIOENCODING", "cp1252")
+    (tmp_path / "solution.py").write_text(changed_reference("lsm", {}) + PRINTS)
+    assert grade_stage(Folder(tmp_path, "lsm"), 1, 0, Limits()) == Result(PASSED)
+    assert "noise" not in "".join(capfd.readouterr())
+
+
+GRADE = "project grade ann --stages 1 --csv g.csv"
+TEACHERS_SCRIPT = """
+import sys, utils, helpers.log
+from lessons.cli import main
+sys.path += ["", ".", "ann/.."]
+if __name__ == "__main__":
+    main(sys.argv[1:])
+"""
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize(
+    ("command", "on_path"),
+    [
+        ("-m lessons project check ann", []),
+        (f"-m lessons {GRADE}", ["."]),
+        (f"script.py {GRADE}", []),
+    ],
+)
+def test_the_teachers_modules_do_not_replace_the_students(
+    command: str, on_path: list[str], tmp_path: Path, monkeypatch: pytest.MonkeyPatch
+) -> None:
+    work = Folder.create("lsm", tmp_path / "ann").path
+    for folder, text in {tmp_path: "", work: "MINE = 1"}.items():
+        (folder / "helpers").mkdir()
+        for name in ("utils.py", "helpers/log.py"):
+            (folder / name).write_text(text)
+    imports = "\nfrom utils import MINE\nfrom helpers.log import MINE"
+    (work / "solution.py").write_text(changed_reference("lsm", {}) + imports)
+    (tmp_path / "script.py").write_text(TEACHERS_SCRIPT)
+    monkeypatch.delenv("PYTHONHASHSEED", raising=False)
+    for entry in on_path:
+        monkeypatch.setenv("PYTHONPATH", entry, prepend=os.pathsep)
+    output = subprocess.check_output([sys.executable, *command.split()], cwd=tmp_path)
+    assert b"Stage 1: passed" in output or Folder.open(work).passed == 1
+
+
+@pytest.mark.extended
+@pytest.mark.parametrize("is_loaded", [True, False])
+@pytest.mark.parametrize(
+    ("name", "passed", "is_listed"),
+    [
+        ("crdt", 1, True),
+        ("crdt", 99, True),
+        ("crdt", 0, False),
+        ("crdt", "1", False),
+        ("raft", 1, False),
+        ("unknown", 1, False),
+    ],
+)
+def test_a_failed_stage_that_is_recorded_as_passed_is_reviewed(
+    name: str, passed: object, is_listed: bool, is_loaded: bool, tmp_path: Path
+) -> None:
+    record = json.dumps({"project": name, "passed": passed})
+    (tmp_path / "project.json").write_text(record)
+    text = before_increment("raise PermissionError") if is_loaded else ""
+    for result in first_stage("crdt", text, tmp_path):
+        assert result.outcome != PASSED and bool(result.review) == is_listed
+
+
 @pytest.fixture
 def course(tmp_path: Path, monkeypatch: pytest.MonkeyPatch) -> Path:
     """The current directory. No code is run, and every stage is to be reviewed."""
@@ -298,6 +392,21 @@ def test_each_row_names_its_student(course: Path, students: dict[str, str]) -> N
     rows = graded(*students)
     assert [row["student"] for row in rows] == list(students.values())
     assert {row["review"] for row in rows} == {"stage 1: why"}
+
+
+@pytest.mark.parametrize("pattern", ["*/lsm", "???/l*"])
+def test_wildcards_need_no_shell(course: Path, pattern: str) -> None:
+    for student in ("ben", "ann", ".id"):
+        Folder.create("lsm", course / "year [1]" / student / "lsm")
+    rows = graded(f"year [1]/{pattern}")
+    assert [row["student"] for row in rows] == ["ann", "ben"]
+
+
+@posix
+def test_an_existing_name_is_not_a_pattern(course: Path) -> None:
+    for student in ("a*", "ann"):
+        Folder.create("lsm", course / student)
+    assert [row["student"] for row in graded("a*", "ann")] == ["a*", "ann"]
 
 
 @posix
@@ -361,7 +470,7 @@ def test_a_broken_folder_does_not_stop_the_grading(course: Path) -> None:
 
 
 @pytest.mark.parametrize(
-    "more", [["absent"], ["ann"], ["--timeout", "inf"], ["--timeout", "nan"]]
+    "more", [["absent"], ["b*"], ["ann"], ["--timeout", "inf"], ["--timeout", "nan"]]
 )
 def test_bad_arguments_write_nothing(course: Path, more: list[str]) -> None:
     Folder.create("lsm", course / "ann")

@@ -8,6 +8,7 @@ import sys
 from collections import Counter
 from collections.abc import Iterable, Iterator, Sequence
 from contextlib import ExitStack, chdir, contextmanager, suppress
+from glob import glob
 from importlib import import_module
 from math import isnan
 from pathlib import Path
@@ -348,6 +349,7 @@ def grade(
 
     This runs the code in the folders with your permissions.
     """
+    submissions = [each for path in submissions for each in _expanded(path)]
     homes = _student_folders(submissions)
     students = [home.name.encode(errors="backslashreplace").decode() for home in homes]
     if len(set(students)) < len(students):
@@ -370,6 +372,16 @@ def grade(
         resources.callback(graded.close)
         _write_grades(find(name), students, graded, worth, table)
     return Exit.OK
+
+
+def _expanded(path: Path) -> list[Path]:
+    """Expand the wildcards ``*`` and ``?``, which Windows' shells leave as they are."""
+    if os.path.lexists(path) or not {"*", "?"}.intersection(str(path)):
+        return [path]
+    pattern = str(path).replace("[", "[[]")  # A bracket is part of a name.
+    if matches := glob(pattern):
+        return sorted(map(Path, matches))
+    raise UsageError(f"No folder matches {path}.")
 
 
 def _student_folders(submissions: list[Path]) -> list[Path]:

@@ -28,6 +28,7 @@ RUN_PAGE = "run.html"
 DATA = "run-data"
 GENERATED = (DATA, FAILURE_PAGE, RUN_PAGE, "__pycache__")
 COMPILED = (".pyc", ".pyd", ".so")
+ENVIRONMENT_MARKERS = ("pyvenv.cfg", "conda-meta")
 MAX_FILE_BYTES = 10**7
 MAX_DEPTH = 20  # Of the folders within a submission.
 
@@ -42,16 +43,16 @@ def source(name: str, file: str) -> str:
 def copy_sources(path: Path, copy: Path, place: Path = Path()) -> Iterator[str]:
     """Copy the text files of a folder, which are all that a reader of it can judge.
 
-    Hidden, generated and binary files are skipped. This yields a sentence for anything
-    else that is left out: a link, or something that cannot be read. Only the part at
-    the relative path ``place`` is copied.
+    Virtual environments and hidden, generated and binary files are skipped. This yields
+    a sentence for anything else that is left out: a link, or something that cannot be
+    read. Only the part at the relative path ``place`` is copied.
     """
     original = path / place
     name = place.as_posix() if place.parts else "The submitted folder"
     try:
         if original.is_symlink():
             yield f"{name} was left out, because it is a link."
-        elif place.name.startswith(".") or place.name in GENERATED:
+        elif place.parts and _is_skipped(original):
             return
         elif original.is_dir() and len(place.parts) <= MAX_DEPTH:
             (copy / place).mkdir(exist_ok=True)
@@ -70,6 +71,13 @@ def copy_sources(path: Path, copy: Path, place: Path = Path()) -> Iterator[str]:
             yield f"{name} was left out, because it is not an ordinary file or folder."
     except OSError as error:
         yield f"{name} was left out, because it cannot be copied: {error.strerror}."
+
+
+def _is_skipped(path: Path) -> bool:
+    """Return whether something is hidden, generated or a virtual environment."""
+    if path.name.startswith(".") or path.name in GENERATED:
+        return True
+    return any((path / marker).exists() for marker in ENVIRONMENT_MARKERS)
 
 
 def _modules_in(folder: Path) -> list[ModuleType]:

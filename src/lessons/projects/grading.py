@@ -13,6 +13,7 @@ from collections.abc import Generator, Iterator, Mapping, Sequence
 from concurrent.futures import ThreadPoolExecutor
 from contextlib import suppress
 from dataclasses import replace
+from io import TextIOWrapper
 from math import ceil
 from multiprocessing.connection import Connection
 from pathlib import Path
@@ -43,6 +44,7 @@ PASSED = "passed"
 ONLY_PLAYED = "failed only scripts or sequences"
 LEFT_OUT = "a link or an unreadable file was left out"
 NOT_LOADED = "it raised an exception while loading"
+PASSED_BEFORE = "project.json records it as passed"
 MAX_FEEDBACK = 10_000  # Characters for one stage.
 REAL_TIME_FACTOR = 10
 EXIT_SECONDS = 5  # For a process that has closed its pipe.
@@ -115,7 +117,7 @@ def grade_stage(
 
     Args:
         folder: The submission. A copy of its source files is run, and its recorded
-            progress is ignored.
+            progress earns nothing.
         number: The stage, counted from 1.
         seed: The first secret seed. The seeds that students use are tried before it.
         limits: When to stop the submission.
@@ -203,8 +205,10 @@ def _report(
 
 def _isolate(limits: Limits, copy: Path) -> None:
     """Keep this process's output, files, children and limits from affecting others."""
-    for stream in (1, 2):
-        os.dup2(os.open(os.devnull, os.O_WRONLY), stream)
+    # The inherited streams may need a Windows console, or have a narrow encoding.
+    sys.stdout = sys.__stdout__ = _silenced(1)  # type: ignore[misc]
+    sys.stderr = sys.__stderr__ = _silenced(2)  # type: ignore[misc]
+    _forget_modules(Path.cwd().resolve())
     os.chdir(copy)
     if sys.platform != "win32":
         import resource
@@ -220,6 +224,26 @@ def _isolate(limits: Limits, copy: Path) -> None:
                 resource.setrlimit(kind, (soft, soft + 1))
 
 
+def _silenced(descriptor: int) -> TextIOWrapper:
+    """Discard a descriptor's output, and return a stream to it that takes any text."""
+    os.dup2(os.open(os.devnull, os.O_WRONLY), descriptor)
+    return open(descriptor, "w", encoding="utf-8", errors="replace", closefd=False)
+
+
+def _forget_modules(folder: Path) -> None:
+    """Keep the modules in the teacher's folder from replacing the student's."""
+    names = set()
+    for name, module in list(sys.modules.items()):
+        if "." not in name and name not in ("__main__", lessons.__name__):
+            places = getattr(module, "__path__", [getattr(module, "__file__", None)])
+            if any(each and Path(each).parent.resolve() == folder for each in places):
+                names.add(name)
+    for name in list(sys.modules):
+        if name.partition(".")[0] in names:
+            del sys.modules[name]
+    sys.path[:] = [each for each in sys.path if Path(each).resolve() != folder]
+
+
 def _was_short_of_memory(limits: Limits) -> bool:
     """Return whether this process has come near its limit, by using half of it.
 
@@ -231,15 +255,26 @@ def _was_short_of_memory(limits: Limits) -> bool:
     return False
 
 
+def _is_recorded(folder: Folder, number: int) -> bool:
+    """Return whether a submission claims to have passed a stage's public checks."""
+    try:
+        record = Folder.open(folder.path)
+    except ProjectError:
+        return False
+    return record.name == folder.name and record.passed >= number
+
+
 def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
     """Yield a stage's result, and then better ones, which a limit may cut short."""
+    # The student's machine may differ from this one in ways that we cannot list.
+    doubt = PASSED_BEFORE if _is_recorded(folder, number) else ""
     try:
         solution = folder.load_solution()
     except ProjectError as error:
         review = reached_limit(error) if (folder.path / SOLUTION).exists() else MISSING
         if not review and isinstance(error.__cause__, Exception):
             review = NOT_LOADED  # It may have been written for a newer Python.
-        yield Result("not loaded", str(error), review=review)
+        yield Result("not loaded", str(error), review=review or doubt)
         return
     project = folder.project
     public = range(project.stages[number - 1].seeds)
@@ -249,7 +284,9 @@ def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
         yield Result(PASSED)
         return
     is_secret = failure.case is not None and failure.case.seed not in public
-    result = Result(f"failed: {failure.name}", review=failure.limit)
+    if is_secret:
+        doubt = ""  # The public checks have passed here too.
+    result = Result(f"failed: {failure.name}", review=failure.limit or doubt)
     shown = _hidden(failure) if is_secret else failure
     yield result._replace(feedback=report(shown, number, is_secret))
     shown = explained(project, failure, solution)
@@ -262,7 +299,8 @@ def _results(folder: Folder, number: int, seed: int) -> Iterator[Result]:
         stage = project.stages[number - 1]
         other = stalled_situation(project, stage, solution)
         other = other or first_failure(stage, solution, seeds)
-        yield result._replace(review=other.limit if other else ONLY_PLAYED)
+        review = other.limit if other else ONLY_PLAYED
+        yield result._replace(review=review or doubt)
 
 
 def _hidden(failure: Failure) -> Failure:
