@@ -24,6 +24,11 @@ NOTEBOOKS = (
     "tutorial",
 )
 TIMEOUT = 900  # Seconds for one cell or command.
+PRINTS = r"""
+import sys
+for stream in (sys.stdout, sys.stderr, sys.__stdout__, sys.__stderr__):
+    print("\u2192 \ud800", file=stream, flush=True)
+"""
 
 
 def run_notebook(name: str, folder: Path) -> None:
@@ -50,7 +55,7 @@ def expect(command: str, folder: Path, code: int, words: str = "") -> None:
 
 
 def run_commands(folder: Path) -> None:
-    """Check a skeleton, a solution that never returns, and a correct one."""
+    """Check a skeleton, a solution that never returns, and a correct one to grade."""
     expect("project start raft", folder, 0)
     expect("project check raft", folder, 1, "NotImplementedError")
     solution = folder / "raft" / "solution.py"
@@ -59,6 +64,11 @@ def run_commands(folder: Path) -> None:
     expect("project check raft", folder, 1, "EndlessLoop")
     solution.write_text(changed_reference("raft", {}), encoding="utf8")
     expect("project check raft --stage 1", folder, 0)
+    noisy = changed_reference("raft", {}) + PRINTS
+    solution.write_text(noisy, encoding="utf8")
+    shutil.copytree(solution.parent, folder / "submissions" / "alice")
+    grade = "project grade submissions/* --stages 1 --csv raft-1.csv"
+    expect(grade, folder, 0, "Stage 1: passed")  # No shell expands the wildcard.
     if sys.platform == "win32":
         expect("cluster raft", folder, 2, "WSL")
 
