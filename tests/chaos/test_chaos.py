@@ -28,6 +28,8 @@ from lessons.chaos import (
     recovers,
 )
 from lessons.chaos.proxies import ClientEndpoint, Proxies
+from lessons.chaos.soak import Soak
+from lessons.check import NotChecked
 from lessons.cli import main
 from lessons.net import Address, ClusterDirectory, NodeServer, find, read_trace
 from lessons.net.cluster_dir import RECORDS
@@ -475,3 +477,21 @@ def test_invalid_arguments_are_reported(
 ) -> None:
     assert main(["chaos", *arguments]) == 2
     assert message in capsys.readouterr().err
+
+
+@pytest.mark.parametrize("result", [True, False, NotChecked("no reads")])
+def test_the_chaos_command_uses_the_result_of_a_generator(
+    tmp_path: Path, monkeypatch: pytest.MonkeyPatch, result: object
+) -> None:
+    def check(outcome):
+        yield from ()
+        return result
+
+    async def run(*arguments):
+        return Outcome((), 0.0, ())
+
+    soak = Soak(lambda servers, count: {}, print, [check])
+    monkeypatch.setattr("lessons.cli.chaos.find_soak", lambda chapter: soak)
+    monkeypatch.setattr("lessons.cli.chaos.ChaosExperiment.run", run)
+    status = main(["chaos", "replicated_kv", "--at", str(tmp_path / "c")])
+    assert (status == 1) == (result is not True)

@@ -27,7 +27,7 @@ from dataclasses import dataclass
 from functools import partial
 from typing import TYPE_CHECKING, Any, TypeVar, cast
 
-from lessons.check.check_result import CheckResult, first_failure
+from lessons.check.check_result import CheckResult, failures, first_failure
 from lessons.check.explore import ExplorationResult, Explorer
 from lessons.check.sweeps.case import Case, FinalCheck, Seed, Sweep
 from lessons.check.sweeps.verdict import judge
@@ -88,7 +88,7 @@ class Counterexample:
 
     def verdict(self, version: Any) -> tuple[str, ...]:
         """Return the names of the invariants that ``version`` violates in this case."""
-        return tuple(self.check(version))
+        return tuple(failures(self.check, self.check(version)))
 
     def failure(self) -> Failure | None:
         """Run the naive design, and return how it fails, or None if it passes."""

@@ -12,6 +12,7 @@ from typer import Argument, Option
 from lessons.chaos.experiment import ChaosExperiment, Outcome, plan
 from lessons.chaos.soak import find as find_soak
 from lessons.chaos.soak import soak_chapters
+from lessons.check.check_result import reports
 from lessons.cli.cluster import Record
 from lessons.cli.console import Exit, echo, usage_errors
 from lessons.cli.supervisor import SETUP_ERRORS
@@ -51,7 +52,11 @@ def chaos(
             record=record,
         )
         outcome = asyncio.run(experiment.run(faults, soak.finish))
-    violations = [found for check in soak.final_checks for found in check(outcome)]
+    violations = [
+        found if isinstance(found, str) else f"not checked: {found.reason}"
+        for check in soak.final_checks
+        for found in reports(check, check(outcome))
+    ]
     code = _report(outcome, violations)
     if code is Exit.OK:
         names = (getattr(check, "__name__", "unnamed") for check in soak.final_checks)

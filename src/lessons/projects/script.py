@@ -13,6 +13,7 @@ from math import inf
 from types import ModuleType
 from typing import Any, Generic, NamedTuple, TypeVar
 
+from lessons.check.check_result import failures
 from lessons.node import Client, Node, render
 from lessons.projects.slips import check_rates
 from lessons.sim import Constant, DiskModel, Link, Simulation
@@ -255,7 +256,7 @@ class Script:
 
     def check(self, violations: Callable[[Trace], Iterator[str]]) -> None:
         """Report that the rule is broken if the run so far violates a property."""
-        for violation in violations(self.sim.trace):
+        for violation in failures(violations, violations(self.sim.trace)):
             raise RuleBroken(violation)
 
     # Acting

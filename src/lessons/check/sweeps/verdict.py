@@ -7,7 +7,7 @@ from enum import Enum
 from functools import wraps
 from traceback import format_exception
 
-from lessons.check.check_result import CheckResult, first_failure
+from lessons.check.check_result import CheckResult, first_failure, reports
 from lessons.check.consistency.result import NOTHING_TO_CHECK
 from lessons.check.sweeps.case import Case, FinalCheck, name_of
 from lessons.check.sweeps.wire import messages_have_handlers, messages_survive_the_codec
@@ -131,11 +131,11 @@ def only_for_safety(check: FinalCheck) -> FinalCheck:
     def lenient(sim: Simulation) -> CheckResult:
         excused = NotChecked("the network was too bad to expect progress")
         try:
-            reason = first_failure(check, result := check(sim))
+            reason = next(reports(check, check(sim)), None)
         except TimeoutError:
             return excused
-        if reason is None:
-            return result if isinstance(result, NotChecked) else None
+        if not isinstance(reason, str):
+            return reason
         is_idle = reason.startswith(NOTHING_TO_CHECK)
         return reason if hasattr(check, "description") and not is_idle else excused
 
@@ -165,14 +165,14 @@ def final_check_finding(
     """
     for check in checks:
         sim.state.misses.queries = set()
-        reason = first_failure(check, result := check(sim))
-        if isinstance(result, NotChecked):
-            unchecked[name_of(check)] = result.reason
+        reason = next(reports(check, check(sim)), None)
+        if isinstance(reason, NotChecked):
+            unchecked[name_of(check)] = reason.reason
         elif queries := unanswered(sim.state.misses.queries, sim.kinds.values()):
             unchecked[name_of(check)] = describe(queries[0])
         if (violated := invariant_finding(sim)) is not None:
             return violated
-        if reason:
+        if isinstance(reason, str):
             name = name_of(check)
             if reason.startswith(NOTHING_TO_CHECK):  # An idle store is not unsafe.
                 name, reason = "DoesWork", "no operation succeeds"
