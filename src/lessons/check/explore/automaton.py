@@ -77,6 +77,7 @@ class Automaton:
         self.unread = ""  # The object that prevented fingerprinting, if any.
         self.has_drawn = False  # Whether the node has made a random choice.
         self.unhandled: set[str] = set()  # The handlers that it has lacked.
+        self.stopped_timers: set[str] = set()  # Those that a limit kept from firing.
         self.start = self._state(make(), None)
 
     def step(self, state: LocalState, move: Move) -> Step:
@@ -123,7 +124,10 @@ class Automaton:
         moves = []
         for place, (timer, counted) in enumerate(run.pending):
             may, charge = self._bounds.timer(name, timer) if counted else (True, None)
-            moves += [Move(MoveKind.FIRE, name, (timer, place), charge)] if may else []
+            if may:
+                moves.append(Move(MoveKind.FIRE, name, (timer, place), charge))
+            else:
+                self.stopped_timers.add(timer)
         may, charge = self._bounds.fault("crashes", name)
         fates = product(*run.machine.disk.possible_fates()) if may else ()
         return [

@@ -46,7 +46,8 @@ class ExplorationResult:
     """The result of ``Explorer.run``.
 
     It is truthy only if it ``holds`` and no invariant is ``unchecked``, so a test can
-    be written as ``assert Explorer(build).run()``.
+    be written as ``assert Explorer(build).run()``. Print it too, because it can be
+    truthy although there was no invariant, or a timer was stopped at its limit.
 
     Attributes:
         outcome: "exhausted" if every schedule within the bounds satisfies the
