@@ -58,6 +58,21 @@ def test_the_sweep_finds_a_mistake(tmp_path, old, new, violated):
     assert next(failures).finding.name == violated
 
 
+@pytest.mark.parametrize(
+    ("old", "new"),
+    [
+        ("    @recorded\n", ""),
+        ("@recorded\n    async def get", "async def get"),
+        ("def session", "def sesion"),
+    ],
+)
+def test_the_sweep_does_not_pass_without_recorded_reads(tmp_path, old, new):
+    path = tmp_path / "chain.py"
+    path.write_text(MODULE.replace(old, new))
+    result = sweep(runpy.run_path(str(path), run_name=__name__)["SWEEP"], range(2))
+    assert not result and "Linearizable" in result.sentence
+
+
 @pytest.mark.parametrize(("position", "status"), [("HEAD", 0), ("TAIL", 1)])
 def test_the_readers_test_passes_only_with_the_fix(tmp_path, position, status):
     module = MODULE.replace("read_from = HEAD", f"read_from = {position}")

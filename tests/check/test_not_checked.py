@@ -7,11 +7,18 @@ from functools import partial
 
 import pytest
 
+from lessons.agreement.paxos.study.checks.invariants import AllDelivered
 from lessons.check import Explorer, NotChecked, Sweep, sweep
 from lessons.check.sweeps.case import Case
 from lessons.check.sweeps.verdict import judge
+from lessons.foundations.system_models.study.checks.invariants import (
+    ExactlyOnce,
+    opening_balance,
+)
 from lessons.lab.verdicts import invariants_of
 from lessons.node import Client, Node
+from lessons.replication.consistency_models.study.checks.invariants import AllAnswered
+from lessons.replication.verification.study.checks.invariants import Linearizable
 from lessons.sim import Simulation, State
 from lessons.sim.world import World
 from lessons.viz.alt_text import verdict_of
@@ -86,3 +93,21 @@ def test_a_final_check_is_judged_by_its_own_queries() -> None:
     result = judge(Case(scenario, 0))
     assert result.finding is None
     assert set(result.unchecked) == {"Watching", "Reads", "Excused"}
+
+
+@pytest.mark.parametrize(
+    "check", [AllAnswered, AllDelivered, ExactlyOnce, Linearizable]
+)
+def test_a_check_of_the_history_notices_an_empty_one(check) -> None:
+    class Idle(Node):
+        watched = ("balance", "delivered", "requested")
+        balance = opening_balance()
+        delivered = ()
+        requested = 0
+
+    def idle(seed: int) -> Simulation:
+        sim = Simulation(seed)
+        sim.add("server", Idle)
+        return sim
+
+    assert sweep(idle, [0], final_checks=check).unchecked

@@ -14,7 +14,8 @@ False
 >>> sequentially_consistent(history, models.Register(initial=0)).holds
 True
 
-To check a simulation, pass ``trace.history()`` as the history.
+To check a simulation, pass ``trace.history()`` as the history. In a final check, pass
+``sim.history()``, which reports the check as not checked if no operation succeeded.
 """
 
 from lessons.check.consistency import models

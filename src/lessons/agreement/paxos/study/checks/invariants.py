@@ -142,7 +142,7 @@ class TotalOrder:
 
 def AllDelivered(sim: Simulation) -> str | None:
     """Check that each server has each command once, where its client was told."""
-    history = sim.trace.history()
+    history = sim.history()
     for operation in history:
         if operation.outcome != "ok":
             return f"“{operation.args[0]}” was never acknowledged"

@@ -53,7 +53,7 @@ def RepliesMatchBalance(sim: Simulation) -> Iterator[str]:
 
 def ExactlyOnce(sim: Simulation) -> Iterator[str]:
     """Every deposit is executed and answered."""
-    for operation in sim.trace.history():
+    for operation in sim.history():
         if operation.outcome != "ok":
             yield f"a deposit by {operation.client} was never answered"
     requested = sum(client.requested for client in sim.state.watching("requested"))

@@ -132,7 +132,7 @@ def Convergence(sim: Simulation) -> str | None:
 
 def AllAnswered(sim: Simulation) -> str | None:
     """Every operation gets an answer if no message is lost."""
-    for op in sim.trace.history():
+    for op in sim.history():
         if op.outcome != "ok":
             return f"{op.client.title()}'s {op.name} at {op.called:.2f} s got none"
     return None

@@ -19,7 +19,7 @@ def no_write_is_lost(sim: Simulation) -> bool:
 @invariant("The history is linearizable.")
 def Linearizable(sim: Simulation) -> bool:
     """Apply the minimal checker to a finished run."""
-    return Checker().check(convert(sim.trace.history())) is not None
+    return Checker().check(convert(sim.history())) is not None
 
 
 @invariant("Bob never reads a lower value than before.")
