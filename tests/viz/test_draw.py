@@ -248,3 +248,12 @@ def test_an_arrow_is_described_by_the_titles_of_its_boxes() -> None:
 def test_a_screen_reader_hears_a_count_instead_of_a_long_repetition() -> None:
     row = Row([Chip(letter) for letter in "aab" + "c" * 60 + "a"])
     assert ", ".join(row.describe()) == "a, a, b, c (60 times), a"
+
+
+def test_an_area_is_described_by_the_interval_that_it_shades():
+    def words(corners):
+        return " ".join(Plot([Series("slow", corners, kind="area")]).describe()).split()
+
+    outline = [(0, 0), (2, 0), (2, 40), (4, 40), (4, 0), (2, 0), (0, 0)]
+    assert [word for word in words(outline) if word.isdigit()] == ["2", "4"]
+    assert "slow" not in words([(2, 0), (2, 40), (2, 40), (2, 0)])
