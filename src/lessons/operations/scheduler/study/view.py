@@ -229,7 +229,7 @@ def worker_box(board: Board, worker: str) -> Box:
         label = Text(f"{unit}: {parts}, free {amount - used:g}")
         bars.append(Column([label, Canvas(shapes)], gap=3))
     return Box(
-        f"Worker {worker}", Row(bars, gap=8) if bars else "not available", node=worker
+        f"Worker {worker}", Row(bars, gap=8) if bars else "not registered", node=worker
     )
 
 

@@ -194,9 +194,9 @@ def draw_stored_graph(moment: Moment) -> Content:
             continue
         a, b = names[source], names[target]
         if each not in into:
-            edges.append(Arrow(a, b, tone="failed", lost=True))
+            edges.append(Arrow(a, b, f"to {b}", tone="failed", lost=True))
         elif each not in out:
-            edges.append(Arrow(b, a, tone="failed", lost=True))
+            edges.append(Arrow(b, a, f"from {a}", tone="failed", lost=True))
         else:
             edges.append(edge(a, b, owners) if id < 2**32 else Arrow(a, b))
     note = None

@@ -217,7 +217,7 @@ class Persistence:
             if node.term == term and vote not in (None, node.voted_for):
                 return (
                     f"{node.name} voted for {vote} in term {term}, "
-                    f"and now for {node.voted_for}"
+                    f"and now for {node.voted_for or 'nobody'}"
                 )
         return None
 
