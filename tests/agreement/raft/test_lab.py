@@ -337,4 +337,13 @@ def test_servers_have_their_terms_colours_and_no_message_covers_them() -> None:
 def test_a_candidate_without_a_majority_is_told_why_it_cannot_win() -> None:
     session = Session(LAB)
     play(session, *(do("crash", node=name) for name in ("n1", "n2", "n3")))
-    assert "needs 3 votes, but can get only 2" in sentences(session, 6)
+    assert "needs 3 votes, but can reach only 2" in sentences(session, 6)
+
+
+def test_a_voter_that_ignores_logs_is_not_said_to_refuse_an_outdated_one() -> None:
+    session = Session(LAB)
+    play(session, do("challenge", number=3), setting("design", "votes for any log"))
+    play(session, ask("time_out", client="n2"), ask("time_out", client="n4"), 1)
+    story = session.run.view.story
+    assert "n2" in story.bubbles  # It has refused n4, having voted for itself.
+    assert not story.outdated

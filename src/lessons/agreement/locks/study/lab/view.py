@@ -47,7 +47,7 @@ def explain(outcome: Outcome) -> tuple[str, str]:
             "pending",
         )
     if outcome.late:
-        return f"{when} Storage accepts it, as it has seen no higher token.", "ok"
+        return f"{when} Storage has seen no higher token, and accepts hers.", "ok"
     return (
         f"Alice writes at {write.time:.2f} s, within her lease. Bob goes second.",
         "ok",

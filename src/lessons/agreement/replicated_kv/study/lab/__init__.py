@@ -90,7 +90,7 @@ LAB = BoardLab(
     title="You are the client library. Send, retry and fail over.",
     caption="Alice has sent request 1 twice, and every server has skipped the retry.",
     instructions="Drag the request to any server, even one that is cut off, and again "
-    "to retry. The upright bar is the session table, which stops repeats.",
+    "to retry. The upright bar is the session table, meant to stop repeats.",
     opening=SENT * 2,
     challenges=CHALLENGES,
     parameters={"design": Choice(DESIGNS)},

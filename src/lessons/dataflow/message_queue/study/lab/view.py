@@ -92,7 +92,7 @@ class LogView(SimulationView):
                         f"Carol processes {value} again, but Alice wrote it only once."
                     )
                     return Narration(text, "failed", Importance.MAJOR)
-                text = f"Carol processes {value}{again}. She commits after each batch."
+                text = f"Carol processes {value}{again}. She commits once per batch."
                 importance = Importance.NORMAL if again else Importance.MINOR
                 return Narration(text, "ok", importance)
             case Invoked(name="send", args=(value,)):
@@ -175,7 +175,7 @@ class LogView(SimulationView):
                 text += f". {later[0]} overtook it, because Alice did not wait for "
                 text += f"{record.value} to be acknowledged."
                 return Narration(text, "pending", Importance.MAJOR)
-            return Narration(f"{text}, and waits for its followers to fetch it.")
+            return Narration(f"{text}, where its followers can fetch it.")
         return None
 
     def message_style(self, sent: Sent) -> MessageStyle | None:

@@ -128,7 +128,7 @@ class RegistryBoard(SteppedBoard):
         """Restart the registry."""
         self.sim.faults.restart("registry")
         self.advance(0)
-        self.tell("The registry restarts with an empty list. The cache is unaffected.")
+        self.tell("The registry restarts with an empty list. Wait to see the effect.")
 
     def ask_wait(self) -> None:
         """Let one heartbeat interval pass."""

@@ -143,7 +143,7 @@ class Reporter:
         reports = [self._item(item, item in value, item in dropped) for item in items]
         remarks = [remark for each in reports for remark in each.remarks]
         decisive = [each for each in reports if each.verdict]
-        usual = News(reason="Edits that do not conflict all take effect.")
+        usual = News(reason="No edits conflict here, and all take effect.")
         first = min(decisive, key=lambda each: each.rank, default=usual)
         return first._replace(remarks=remarks)
 
