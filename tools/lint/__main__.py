@@ -14,7 +14,12 @@ HERE = Path(__file__).parent
 ROOT = HERE.parents[1]
 INSTALLED = ROOT / "build" / "lint"
 MODULES = ("src/lessons/*/js/*.js", "tools/figures/*.js")
-OTHER_SCRIPTS = ("src/lessons/**/static/*.js", "book/_static/*.js", "tools/slides/*.js")
+OTHER_SCRIPTS = (
+    "src/lessons/**/static/*.js",
+    "src/lessons/viz/jupyterlab/**/*.js",
+    "book/_static/*.js",
+    "tools/slides/*.js",
+)
 
 
 def install() -> None:

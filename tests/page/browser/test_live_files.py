@@ -240,5 +240,5 @@ def test_installing_node_outdates_only_the_bytecode(
 def test_jupyterlite_ships_only_the_extensions_that_we_name(site: Path) -> None:
     needs_python(site)
     shipped = (site / "lite/extensions").rglob("package.json")
-    names = {path.parent.name for path in shipped if (path.parent / "static").is_dir()}
+    names = {path.parent.name for path in shipped}
     assert names == {path.name for path in lite.EXTENSIONS}
