@@ -32,6 +32,16 @@ def test_every_chapter_has_a_reference_page_with_limits() -> None:
         assert limits.startswith("- "), page.name
 
 
+def test_a_page_with_generated_content_has_a_comment_for_plain_markdown() -> None:
+    # In a reader's own build, git-clone produces nothing.
+    generated = re.compile(r"^[`:]{3,}\{(?!git-clone)|\{\{ ", re.M)
+    template = ROOT / "tools/chapter/template/reference.md.txt"
+    for page in (*BOOK.rglob("*.md"), template):
+        text = page.read_text("utf8")
+        if generated.search(text):
+            assert re.search(r"^% .*`make book`", text, re.M), page
+
+
 def test_the_kits_pages_list_only_exported_names() -> None:
     for page in (BOOK / "api").glob("*.md"):
         for package, names in directives("exports", page):
