@@ -14,6 +14,7 @@ import nbformat
 from nbclient import NotebookClient
 
 from tests.projects.mistakes.mistake import changed_reference
+from tools import server
 from tools.notebooks.kernels import reserved_ports
 
 ROOT = Path(__file__).resolve().parents[1]
@@ -73,6 +74,12 @@ def run_commands(folder: Path) -> None:
         expect("cluster raft", folder, 2, "WSL")
 
 
+def start_two_servers(folder: Path) -> None:
+    """Check that a second ``make book`` avoids the port of the first."""
+    with server.server(None, folder) as first, server.server(None, folder) as second:
+        assert first.server_port != second.server_port
+
+
 def main(names: list[str]) -> None:
     """Run the named notebooks or, by default, the main ones and a project."""
     for name in names or NOTEBOOKS:
@@ -81,6 +88,7 @@ def main(names: list[str]) -> None:
         print(f"{name}: ok", flush=True)
     if not names:
         with TemporaryDirectory() as folder:
+            start_two_servers(Path(folder))
             run_commands(Path(folder))
 
 
