@@ -3,6 +3,7 @@
 from __future__ import annotations
 
 import sys
+from dataclasses import replace
 from pathlib import Path
 from typing import Any
 
@@ -10,6 +11,7 @@ import pytest
 from IPython.core.formatters import IPythonDisplayFormatter
 
 from lessons.classroom import BadExercise, NoExercise, check, solution, task
+from lessons.classroom.attempt import outcomes
 from lessons.classroom.exercise import find, folder, read
 from lessons.viz import widget
 from tests.edits import edited
@@ -337,3 +339,20 @@ def test_a_check_on_an_edited_listing_says_so_first(
     assert "edited listing `Ring.preference_list`" in report.text().splitlines()[0]
     assert "Ring.preference_list" in report.html().partition("lesson-verdict")[0]
     assert "edited" not in check(name, lambda *_: []).text()
+
+
+def test_a_check_whose_body_would_never_run_is_refused() -> None:
+    def generator() -> Any:
+        yield from ()
+        return False
+
+    async def coroutine() -> None:
+        raise AssertionError
+
+    async def both() -> Any:
+        yield "wrong"
+
+    for sample in (generator, coroutine, both):
+        exercise = replace(find(NAME), samples=lambda attempt, it=sample: [it])
+        with pytest.raises(BadExercise, match=sample.__name__):
+            outcomes(exercise, exercise.solution)

@@ -16,7 +16,7 @@ from typing import TYPE_CHECKING, Any
 
 from lessons.chapters import is_listing
 from lessons.check.sweeps.wire import messages_survive_the_codec
-from lessons.classroom.exercise import FIXED_SEED, Exercise, Sample
+from lessons.classroom.exercise import FIXED_SEED, BadExercise, Exercise, Sample
 from lessons.classroom.expect import CheckFailed
 from lessons.classroom.explanation.steps import tracing
 from lessons.classroom.loop_limit import EndlessLoop, LoopLimit
@@ -71,12 +71,14 @@ def assess(exercise: Exercise, attempt: Any, seed: int) -> list[Outcome]:
 
 
 def outcomes(exercise: Exercise, attempt: Any, seed: int = 0) -> list[Outcome]:
-    """Run every check on ``attempt``. Exceptions become failed outcomes."""
+    """Run every check on ``attempt``, whose exceptions become failed outcomes."""
     found: list[Outcome] = []
     try:
         check_awaits(attempt)
         for sample in exercise.checks(attempt, Random(seed)):
             found.append(_outcome(sample, attempt, exercise.function is not None))
+    except BadExercise:
+        raise
     except (Exception, SystemExit) as error:
         # The attempt failed while the checks were being created.
         found.append(_failed("setting up the checks", error, attempt))

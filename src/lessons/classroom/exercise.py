@@ -69,8 +69,23 @@ class Exercise:
         return "rng" in inspect.signature(self.samples).parameters
 
     def checks(self, attempt: Any, rng: Random) -> Iterable[Sample]:
-        """Return the checks of an attempt, with inputs drawn from ``rng``."""
-        return self.samples(attempt, rng) if self.is_seeded else self.samples(attempt)
+        """Yield the checks of an attempt, with inputs drawn from ``rng``.
+
+        Raises:
+            BadExercise: Calling a check would not run it, so any attempt would pass.
+        """
+        checks = self.samples(attempt, rng) if self.is_seeded else self.samples(attempt)
+        for check in checks:
+            if (
+                inspect.isgeneratorfunction(check)
+                or inspect.iscoroutinefunction(check)
+                or inspect.isasyncgenfunction(check)
+            ):
+                raise BadExercise(
+                    f"check {check.__name__} of exercise {self.name} uses yield or "
+                    "async def: it must be a plain function that raises CheckFailed"
+                )
+            yield check
 
     @property
     def title(self) -> str:
