@@ -47,7 +47,8 @@ export class Notice {
     if (this.el.hidden) return;
     const [own, frame, stage] = [this.el, this.lab.root, this.lab.stage].map((each) => each.getBoundingClientRect());
     const usual = own.top - this.shift;
-    const beside = Math.max(frame.top + this.actedAt + GAP, stage.top); // below the challenge's text
+    // The reader can read a challenge's text while Python loads, so only a failure may cover it.
+    const beside = Math.max(frame.top + this.actedAt + GAP, this.lab.isStarted ? stage.top : frame.top);
     const wanted = this.isReply && this.actedAt !== null ? Math.min(usual, beside) : usual;
     const inWindow = clamp(wanted, HEADER, window.innerHeight - own.height - GAP);
     // Only a reply may cover the lab's buttons.
