@@ -385,10 +385,12 @@ async def publish(urls: list[str], replicas: int) -> int:
 @pytest.mark.parametrize("members", [1, 3])
 def test_nats_stores_a_message(members: int) -> None:
     # A new leader refuses to place a stream until every peer has reported to it.
-    refused = client("nats.js.errors", "nats-py").BadRequestError
+    # Then a server that has not yet heard of the new stream refuses its messages.
+    errors = client("nats.js.errors", "nats-py")
+    refusals = (errors.BadRequestError, errors.NoStreamResponseError)
     with nats(members) as cluster:
         sequence = eventually(
-            lambda: asyncio.run(publish(cluster.urls, members)), unless=(refused,)
+            lambda: asyncio.run(publish(cluster.urls, members)), unless=refusals
         )
     assert sequence == 1
 
