@@ -28,4 +28,4 @@ The book itself:
 """
 
 #: The version of the book and of this package.
-__version__ = "1.6.0"
+__version__ = "1.6.1"
